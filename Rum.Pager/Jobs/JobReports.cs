@@ -20,7 +20,7 @@ internal sealed class JobReports(
     private const string Stopped = "the pages of a stopped process cannot leave. Continue that process, or end it",
         UnknownOrder =
             "the program moves and frees the same addresses by direct system calls, whose order the kernel does not "
-            + "report. If two threads did so at the same moment, data may be lost. Use rum swap",
+            + "report. If two threads did so at the same moment, data may be lost. Use Linux 6.4 or later",
         StuckMover =
             "the kernel has not finished evicting a page for 10 s. Some kernels hang on a huge page that is in use "
             + "for I/O; see rum doctor, and set RUM_PAGER=copy or turn transparent huge pages off";
@@ -77,8 +77,8 @@ internal sealed class JobReports(
     internal void Hazards(JobProcess process)
     {
         SayOnce(process, process.Pins.Cause);
-        SayOnce(process, process.Pins.Doubt);
-        if (process.Moves.TakeDoubt() && !_said.Contains(UnknownOrder) && process.Status.HasThreads)
+        bool hasDoubt = process.Moves.TakeDoubt() && !process.Markers.IsOn;
+        if (hasDoubt && !_said.Contains(UnknownOrder) && process.Status.HasThreads)
             SayOnce(process, UnknownOrder);
         if (process.IsMoverStuck)
             SayOnce(process, StuckMover);

@@ -29,6 +29,7 @@ internal static unsafe partial class PagerNative
         Einval = 22,
         Eacces = 13,
         Esrch = 3,
+        Estale = 116,
         Enosys = 38;
     internal const int OpenReadWrite = 2,
         OpenNonBlocking = 0x800,

@@ -223,13 +223,16 @@ internal sealed unsafe class Userfaultfd : IDisposable
     }
 
     /// <summary>Sets or clears write-protection; clearing wakes who waits.</summary>
-    internal int ProtectPages(nint start, long bytes, bool on)
+    internal int ProtectPages(nint start, long bytes, bool on, bool wakes = true)
     {
         WriteProtectArgument argument = new()
         {
             Start = (ulong)start,
             Length = (ulong)bytes,
-            Mode = on ? WriteProtectOn : 0,
+            Mode =
+                on ? WriteProtectOn
+                : wakes ? 0
+                : UnprotectWithoutWaking,
         };
         return IoctlChecked(_fd, WriteProtect, &argument) == 0 ? 0 : -Marshal.GetLastPInvokeError();
     }

@@ -28,6 +28,7 @@ internal static class UserfaultfdAbi
     internal const ulong RegisterMissing = 1;
     internal const ulong RegisterWriteProtect = 2;
     internal const ulong WriteProtectOn = 1;
+    internal const ulong UnprotectWithoutWaking = 2;
     internal const ulong CopyWithoutWaking = 1;
     internal const ulong CopyWriteProtected = 2;
 

@@ -20,6 +20,20 @@ uint32_t batch_run_at(const struct control *control, uint32_t first)
     return end - first;
 }
 
+/* Returns 0 if a part of the run is no longer in a registered mapping. */
+static int try_mark(const struct batch_tools *tools, uint32_t first, uint32_t count)
+{
+    long result = faults_protect(tools->faults, tools->control->addresses[first], (uint64_t)count * PAGE, 1);
+    memset(&tools->control->unmarked[first], result != 0 && result != -ENOENT, count);
+    return result != -ENOENT;
+}
+
+void batch_mark(const struct batch_tools *tools, uint32_t first, uint32_t count)
+{
+    if (!tools->control->marks || try_mark(tools, first, count)) return;
+    for (uint32_t page = first; page < first + count; page++) try_mark(tools, page, 1);
+}
+
 static char *place_of(const struct batch_tools *tools, uint32_t page) { return tools->staging + (size_t)page * PAGE; }
 
 /* Empties the staging area, which mlockall fills too. It is not registered then, so this raises no event. */
@@ -30,10 +44,13 @@ static void clear_staging(const struct batch_tools *tools)
     KERNEL(madvise, tools->staging, STAGING_BYTES, MADV_DONTNEED);
 }
 
+/* The kernel would also move the pages of a new mapping, in a range that was freed without an event. */
 static long move(const struct batch_tools *tools, uint32_t first, uint32_t count)
 {
-    return faults_move(tools->faults, (uintptr_t)place_of(tools, first), tools->control->addresses[first],
-                       (uint64_t)count * PAGE);
+    uint64_t address = tools->control->addresses[first], bytes = (uint64_t)count * PAGE;
+    long error = faults_check(tools->faults, address, bytes);
+    if (error != 0) return error == -ENOENT && count > 1 ? -EINVAL : error;
+    return faults_move(tools->faults, (uintptr_t)place_of(tools, first), address, bytes);
 }
 
 /* How many pages at the front of a run are present. The first is known to be. */
@@ -60,7 +77,7 @@ static long move_unshared(const struct batch_tools *tools, uint32_t page, uint32
     return move(tools, page, count);
 }
 
-/* Some kernels move a page and still report an error. systemd's usual filter does not permit mincore. */
+/* Some kernels move pages and still report an error. systemd's usual filter does not permit mincore. */
 static int has_arrived(const struct batch_tools *tools, uint32_t page)
 {
     unsigned char byte = 0;
@@ -73,14 +90,16 @@ static int has_arrived(const struct batch_tools *tools, uint32_t page)
 /* After an answer from the pager, this thread may have taken the CPU that the pager needs to leave the gate. */
 static long move_through_gate(const struct batch_tools *tools, uint32_t page, uint32_t count, struct movable *known)
 {
-    long result = -EAGAIN;
-    if (tools->control->batch == BATCH_ASKED ? gate_enter(tools->control) : gate_await(tools->control)) {
-        count = movable_pages(tools, tools->control->addresses[page], count, known);
-        result = count == 0 ? -EPERM : move(tools, page, count);
-        if (result == -EBUSY && !has_arrived(tools, page)) result = move_unshared(tools, page, count);
-        gate_leave(tools->control);
-    }
-    return result < 0 && has_arrived(tools, page) ? PAGE : result;
+    if (!(tools->control->batch == BATCH_ASKED ? gate_enter(tools->control) : gate_await(tools->control)))
+        return -EAGAIN;
+    count = movable_pages(tools, tools->control->addresses[page], count, known);
+    long result = count == 0 ? -EPERM : move(tools, page, count);
+    if (result == -EBUSY && !has_arrived(tools, page)) result = move_unshared(tools, page, count);
+    uint32_t moved = result > 0 ? (uint32_t)(result / PAGE) : 0;
+    while (moved < count && has_arrived(tools, page + moved)) moved++;
+    if (moved > 0) batch_mark(tools, page, moved);
+    gate_leave(tools->control);
+    return moved > 0 ? (long)moved * PAGE : result;
 }
 
 /* Returns 0 if nothing more can be moved now. */
@@ -106,7 +125,7 @@ static int move_run(const struct batch_tools *tools, uint32_t page, uint32_t cou
 int batch_move(const struct batch_tools *tools)
 {
     struct control *control = tools->control;
-    struct movable known = {0, 0};
+    struct movable known = {0};
     int goes_on = 1;
     clear_staging(tools);
     if (faults_register(tools->faults, (uintptr_t)tools->staging, STAGING_BYTES, 0) != 0) return 0;

@@ -22,6 +22,9 @@ struct batch_tools {
 /* Moves the pending pages, except those that have to be copied. Returns 0 if it had to stop early. */
 int batch_move(const struct batch_tools *tools);
 
+/* Leaves markers in place of a run that has just been taken away. Needs the gate. */
+void batch_mark(const struct batch_tools *tools, uint32_t first, uint32_t count);
+
 /* How many pages from the first on are neighbours with the same outcome. */
 uint32_t batch_run_at(const struct control *control, uint32_t first);
 

@@ -14,7 +14,7 @@ static struct code {
 } known[KNOWN_MAX];
 static _Atomic int count;
 
-static enum caller named(const char *path)
+enum caller callers_named(const char *path)
 {
     const char *slash = strrchr(path, '/'), *name = slash == NULL ? path : slash + 1;
     if (strncmp(name, "librum.so", sizeof "librum.so") == 0) return CALLER_LIBRUM;
@@ -24,7 +24,7 @@ static enum caller named(const char *path)
 int callers_add(struct dl_phdr_info *library, size_t size, void *unused)
 {
     (void)size, (void)unused;
-    enum caller caller = named(library->dlpi_name);
+    enum caller caller = callers_named(library->dlpi_name);
     for (int i = 0; caller != CALLER_OTHER && i < library->dlpi_phnum && count < KNOWN_MAX; i++) {
         const ElfW(Phdr) *part = &library->dlpi_phdr[i];
         uintptr_t start = library->dlpi_addr + part->p_vaddr;

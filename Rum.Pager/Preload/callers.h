@@ -13,6 +13,7 @@ enum caller { CALLER_OTHER, CALLER_LIBC, CALLER_LIBRUM };
 int callers_add(struct dl_phdr_info *library, size_t size, void *unused);
 
 enum caller callers_find(const void *code);
+enum caller callers_named(const char *path);
 
 /* The loaded segment of a library that holds an address, or NULL. */
 const Elf64_Phdr *callers_part_at(const struct dl_phdr_info *library, const void *address);

@@ -15,11 +15,18 @@
 /* Newer versions of glibc keep the area of rseq(2) below a thread's variables. */
 enum { THREAD_BYTES_BELOW = 16 * PAGE };
 
+static uint64_t clone_flags(long number, const long *a)
+{
+    if (number == SYS_clone3) return a[0] == 0 ? CLONE_VM : ((const struct clone_args *)a[0])->flags;
+    return number == SYS_clone ? (uint64_t)a[0] : number == SYS_fork ? 0 : CLONE_VM;
+}
+
+int calls_copies_memory(long number, const long *a) { return !(clone_flags(number, a) & CLONE_VM); }
+
 int calls_is_fork(long number, const long *a)
 {
-    const struct clone_args *arguments = (const struct clone_args *)a[0];
-    if (number == SYS_clone3) return arguments != NULL && !(arguments->flags & CLONE_VM) && arguments->stack == 0;
-    return number == SYS_fork || (number == SYS_clone && !(a[0] & CLONE_VM) && a[1] == 0);
+    if (!calls_copies_memory(number, a)) return 0;
+    return number == SYS_clone3 ? ((const struct clone_args *)a[0])->stack == 0 : number == SYS_fork || a[1] == 0;
 }
 
 static void fetch(uintptr_t address) { KERNEL(madvise, address & -(uintptr_t)PAGE, PAGE, MADV_POPULATE_READ); }
@@ -40,12 +47,13 @@ static __attribute__((noinline)) long fork_by(long number, const long *a)
     if (!fork_begin(&forking)) return -ENOMEM;
     if (forking.evicted) fetch_for_kernel(number, a);
     long result = kernel_call(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+    forking.shares_files = result > 0 && (clone_flags(number, a) & CLONE_FILES);
     if (result == 0) fork_end_in_child(&forking);
     else fork_end_in_parent(&forking);
     return overcommit_explain(result);
 }
 
-static int is_read(long number)
+int calls_is_read(long number)
 {
     return number == SYS_read || number == SYS_pread64 || number == SYS_readv || number == SYS_preadv
         || number == SYS_preadv2;
@@ -54,7 +62,7 @@ static int is_read(long number)
 long calls_make(long number, const long *a)
 {
     void *address = (void *)a[0];
-    if (is_read(number)) mover_note_io(IO_UNSEEN);
+    if (calls_is_read(number)) mover_note_io(IO_UNSEEN);
     if (number == SYS_io_uring_setup) mover_note_io(IO_RING_SEEN);
     if (number == SYS_io_uring_register) mover_note_io(IO_RING_REGISTERS);
     switch (number) {
@@ -63,6 +71,7 @@ long calls_make(long number, const long *a)
         case SYS_mprotect: return mappings_mprotect(address, (size_t)a[1], (int)a[2]);
         case SYS_mremap: return mappings_mremap(address, (size_t)a[1], (size_t)a[2], (int)a[3], (void *)a[4]);
         case SYS_madvise: return mappings_madvise(address, (size_t)a[1], (int)a[2]);
+        case SYS_shmat: return mappings_shmat((int)a[0], (uintptr_t)a[1], (int)a[2]);
         case SYS_brk: return (long)mappings_brk((size_t)a[0]);
         default: return calls_is_fork(number, a) ? fork_by(number, a) : sandbox_call(number, a);
     }

@@ -6,6 +6,7 @@
 
 #include "faults.h"
 #include "gate.h"
+#include "guards.h"
 #include "kernel.h"
 #include "movable.h"
 
@@ -55,9 +56,12 @@ static long remap(const struct batch_tools *tools, long landing, uint32_t page, 
     /* This fails if the program has changed a mapping. */
     if (result == 0) result = protect(tools, page, count);
     if (result != 0) return result;
+    /* mremap would take a guard away too. */
+    if (control->marks && guards_count(tools->pagemap, address, count) > 0) return -EPERM;
     control->landing = (uint64_t)landing;
     result = KERNEL(mremap, address, bytes, bytes, MREMAP_MAYMOVE | MREMAP_FIXED | MREMAP_DONTUNMAP, landing);
     control->landing = 0;
+    if (!kernel_failed(result)) batch_mark(tools, page, count);
     return result;
 }
 
@@ -110,7 +114,7 @@ static void for_each_run(step *act, const struct batch_tools *tools)
 /* Protecting a part of a huge page would hide it from movable.h. */
 static long protect_movable(const struct batch_tools *tools, uint32_t page, uint32_t count)
 {
-    uint32_t found = movable_pages(tools, tools->control->addresses[page], count, NULL);
+    uint32_t found = movable_pages(tools, tools->control->addresses[page], count, &(struct movable){0});
     return found < count ? -EPERM : protect(tools, page, count);
 }
 

@@ -25,7 +25,7 @@ enum { SECTOR = 512, BUFFER_BYTES = 1 << 20, OWN_OFFSET = -1 };
 static int evicts_by_copying(void)
 {
     static _Atomic int copies = -1;
-    int moves = 0, file = copies < 0 ? faults_open_following(1, &moves) : -1;
+    int moves = 0, marks, file = copies < 0 ? faults_open_following(1, &moves, &marks) : -1;
     if (file >= 0) KERNEL(close, file);
     if (copies < 0) copies = settings.copies || !moves;
     return copies;
@@ -63,7 +63,6 @@ static long read_part(int file, char *buffer, struct iovec part, off_t offset, i
 
 static ssize_t read_buffered(int file, const struct iovec *parts, int count, off_t offset, int flags)
 {
-    mover_note_io(IO_BUFFERED);
     /* Shared memory is never paged. */
     long buffer = KERNEL(mmap, NULL, BUFFER_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (kernel_failed(buffer)) return with_errno(buffer);

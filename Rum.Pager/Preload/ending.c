@@ -4,7 +4,6 @@
 #include <signal.h>
 
 #include "connection.h"
-#include "guards.h"
 #include "kernel.h"
 #include "lock.h"
 #include "mover.h"
@@ -29,9 +28,7 @@ static void release_capacity(const struct control *control)
 
 void ending_warn(void)
 {
-    if (sandbox_has_filter()) return;
-    witness_report();
-    guards_report();
+    if (!sandbox_has_filter()) witness_report();
 }
 
 void ending_prepare(void)

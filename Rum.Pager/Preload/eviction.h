@@ -7,4 +7,7 @@
 /* Gives each page its outcome. Returns 0 if the pager is gone. */
 int eviction_run(const struct batch_tools *tools, int pager);
 
+/* Pages are about to leave, so from now on the child of a fork that this library does not see must not run. */
+void eviction_guard_forks(void);
+
 #endif

@@ -4,6 +4,7 @@
 #include <linux/sched.h>
 #include <stdarg.h>
 #include <sys/mman.h>
+#include <sys/shm.h>
 #include <sys/types.h>
 
 #include "calls.h"
@@ -16,6 +17,11 @@
 EXPORT int posix_madvise(void *address, size_t length, int advice)
 {
     return advice == POSIX_MADV_DONTNEED ? 0 : (int)-mappings_madvise(address, length, advice);
+}
+
+EXPORT void *shmat(int segment, const void *address, int flags)
+{
+    return (void *)with_errno(mappings_shmat(segment, (uintptr_t)address, flags));
 }
 
 EXPORT pid_t _Fork(void)
@@ -46,12 +52,14 @@ EXPORT int clone(int (*function)(void *), void *stack, int flags, void *argument
 {
     __typeof__(__clone) *next = __clone != NULL ? __clone : (__typeof__(__clone) *)dlsym(RTLD_NEXT, "clone");
     struct cloning cloning = {.function = function, .argument = argument};
-    if ((flags & CLONE_VM) || function == NULL || stack == NULL)
+    /* In musl the system call itself is redirected. */
+    if ((flags & CLONE_VM) || settings.musl || function == NULL || stack == NULL)
         return next(function, stack, flags, argument, parent, tls, child);
     if (!fork_begin_in_library(&cloning.forking)) return -1;
     /* The child uses its stack before it has joined the pager. */
     for (int below = 1; below <= PAGE; below += PAGE / 4 - 1) (void)((volatile char *)stack)[-below];
     int result = next(start_clone, stack, flags, &cloning, parent, tls, child);
+    cloning.forking.shares_files = result > 0 && (flags & CLONE_FILES);
     fork_end_in_parent(&cloning.forking);
     return result;
 }

@@ -12,8 +12,13 @@
 #define USERFAULTFD_IOC_NEW _IO(UFFDIO, 0x00)
 #endif
 
-/* Of Linux 6.6 and 6.8, which Debian 12's headers lack. */
-enum { FEATURE_POISON = 1 << 14, FEATURE_MOVE = 1 << 16, MOVE_WITHOUT_WAKING = 1 };
+/* A test builds the library without them, to take the paths of Linux 6.1. */
+#ifndef NEWER_FEATURES
+#define NEWER_FEATURES (FEATURE_MARKERS | FEATURE_POISON | FEATURE_MOVE)
+#endif
+
+/* Of Linux 6.4, 6.6 and 6.8, which Debian 12's headers lack. */
+enum { FEATURE_MARKERS = 1 << 13, FEATURE_POISON = 1 << 14, FEATURE_MOVE = 1 << 16, MOVE_WITHOUT_WAKING = 1 };
 struct move {
     uint64_t to, from, bytes, mode;
     int64_t moved;
@@ -30,7 +35,7 @@ int faults_open(int user_mode)
     return (int)(file >= 0 ? file : KERNEL(userfaultfd, flags));
 }
 
-int faults_open_following(int user_mode, int *moves)
+int faults_open_following(int user_mode, int *moves, int *marks)
 {
     static const uint64_t needed = UFFD_FEATURE_EVENT_REMAP | UFFD_FEATURE_EVENT_REMOVE | UFFD_FEATURE_EVENT_UNMAP
         | UFFD_FEATURE_PAGEFAULT_FLAG_WP | UFFD_FEATURE_THREAD_ID;
@@ -40,8 +45,9 @@ int faults_open_following(int user_mode, int *moves)
     if (file < 0) return file;
     KERNEL(ioctl, file, UFFDIO_API, &api);
     KERNEL(close, file);
+    api = (struct uffdio_api){.api = UFFD_API, .features = needed | (api.features & NEWER_FEATURES)};
     *moves = (api.features & FEATURE_MOVE) != 0;
-    api = (struct uffdio_api){.api = UFFD_API, .features = needed | (api.features & (FEATURE_POISON | FEATURE_MOVE))};
+    *marks = (api.features & FEATURE_MARKERS) != 0;
     file = faults_open(user_mode);
     if (file < 0 || KERNEL(ioctl, file, UFFDIO_API, &api) == 0) return file;
     KERNEL(close, file);
@@ -65,6 +71,14 @@ long faults_protect(int file, uint64_t start, uint64_t bytes, int on)
 {
     struct uffdio_writeprotect range = {.range = {start, bytes}, .mode = on ? UFFDIO_WRITEPROTECT_MODE_WP : 0};
     return KERNEL(ioctl, file, UFFDIO_WRITEPROTECT, &range);
+}
+
+/* The kernel finds the mapping before it refuses this request for its kind of memory. */
+long faults_check(int file, uint64_t start, uint64_t bytes)
+{
+    struct uffdio_continue range = {.range = {start, bytes}};
+    long result = KERNEL(ioctl, file, UFFDIO_CONTINUE, &range);
+    return result == -EINVAL ? 0 : result;
 }
 
 long faults_move(int file, uint64_t to, uint64_t from, uint64_t bytes)

@@ -8,6 +8,7 @@
 #include "lock.h"
 #include "mover.h"
 #include "overcommit.h"
+#include "program_code.h"
 #include "report.h"
 #include "sandbox.h"
 #include "settings.h"
@@ -72,6 +73,7 @@ int fork_begin(struct forking *forking)
         touch_stack();
         stop_huge_pages(forking);
         witness_pause();
+        program_code_begin_fork();
     }
     if (forking->socket >= 0 || !control->watched) return 1;
     report_own("fork fails because the child could not reach its remote memory: ", explain(forking->socket));
@@ -95,9 +97,10 @@ void fork_end_in_parent(const struct forking *forking)
 {
     ticket_return(forking->ticket);
     if (forking->socket >= 0) {
-        KERNEL(close, forking->socket);
+        if (!forking->shares_files) KERNEL(close, forking->socket);
         restore_huge_pages(forking);
         witness_resume();
+        program_code_end_fork(0);
         mover_request(REQUEST_FORKED);
     }
     lock_release(forking->signals);
@@ -106,6 +109,7 @@ void fork_end_in_parent(const struct forking *forking)
 void fork_end_in_child(const struct forking *forking)
 {
     mover_forget();
+    program_code_end_fork(1);
     growth_begin_child(forking->ticket);
     if (forking->socket >= 0) {
         const char *why = mover_start(forking->socket, forking->evicted);

@@ -14,6 +14,7 @@ struct forking {
     int socket;  /* the child's, or negative */
     long huge;   /* PR_GET_THP_DISABLE, while huge pages are off for the fork; otherwise -1 */
     int evicted; /* whether the child needs the pager for its memory */
+    int shares_files; /* set by the caller after a fork with CLONE_FILES: only the child closes the socket */
 };
 
 /* Returns 0 if the child would lack some of its memory. Otherwise call one of the next two. */

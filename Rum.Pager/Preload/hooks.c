@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "hooks.h"
 
+#include <linux/sched.h>
 #include <pthread.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -20,6 +21,7 @@ enum { STACKS = 32, STACK_BYTES = 16 << 10 };
 /* As hooks_entry has pushed it. The result replaces the number. */
 struct call {
     long number, a[6];
+    uintptr_t site, flags, stack;
 };
 
 unsigned char hooks_active[256];
@@ -28,7 +30,7 @@ static const short numbers[] = {
     SYS_mmap,  SYS_munmap,  SYS_mprotect, SYS_mremap, SYS_madvise,         SYS_brk,
     SYS_fork,  SYS_clone,   SYS_clone3,   SYS_execve, SYS_exit_group,      SYS_exit,
     SYS_prctl, SYS_seccomp, SYS_unshare,  SYS_setns,  SYS_set_tid_address, SYS_set_robust_list,
-    SYS_io_uring_register,
+    SYS_shmat, SYS_io_uring_register,
 };
 
 static char *stacks;
@@ -36,11 +38,11 @@ static _Atomic uint32_t taken;
 
 /* It steps over the red zone, and goes on after the syscall instruction if hooks_call has made the call. */
 __asm__(".pushsection .text; .globl hooks_entry; .hidden hooks_entry; hooks_entry:"
-        "lea -128(%rsp), %rsp; pushfq; push %r11;"
+        "mov %rsp, %rcx; lea -128(%rsp), %rsp; push %rcx; pushfq; push %r11;"
         "push %r9; push %r8; push %r10; push %rdx; push %rsi; push %rdi; push %rax;"
         "mov %rsp, %rdi; call hooks_call; add %rax, %rax; add %rax, 56(%rsp);"
         "pop %rax; pop %rdi; pop %rsi; pop %rdx; pop %r10; pop %r8; pop %r9;"
-        "pop %r11; popfq; lea 128(%rsp), %rsp; jmp *%r11; .popsection");
+        "pop %r11; popfq; pop %rsp; jmp *%r11; .popsection");
 
 static int take_stack(void)
 {
@@ -97,6 +99,7 @@ static int needs_library(const struct call *call)
         case SYS_mmap:
         case SYS_mprotect:
         case SYS_mremap:
+        case SYS_shmat:
         case SYS_brk: return 1;
         /* An exiting thread of musl unmaps its own stack. */
         case SYS_munmap: return growth_is_watched() && (uintptr_t)call - (uintptr_t)call->a[0] >= (size_t)call->a[1];
@@ -105,12 +108,35 @@ static int needs_library(const struct call *call)
     }
 }
 
+/* The child must join the pager first, so it starts on this stack, and gets its own when it returns to the program. */
+static __attribute__((noinline)) long fork_onto_stack(struct call *call)
+{
+    struct call plain = *call;
+    struct clone_args arguments = {0};
+    uintptr_t stack = (uintptr_t)call->a[1];
+    if (call->number == SYS_clone) plain.a[1] = 0;
+    else {
+        if ((size_t)call->a[1] < sizeof arguments) memcpy(&arguments, (void *)call->a[0], (size_t)call->a[1]);
+        else memcpy(&arguments, (void *)call->a[0], (size_t)(plain.a[1] = sizeof arguments));
+        stack = arguments.stack + arguments.stack_size;
+        arguments.stack = arguments.stack_size = 0;
+        plain.a[0] = (long)&arguments;
+    }
+    long result = on_own_stack(make, &plain);
+    if (result == 0) call->stack = stack;
+    return result;
+}
+
 /* Returns 1 if it has made the call. Exit and exec hold no stack, which a child of vfork would never give back. */
 static __attribute__((used, force_align_arg_pointer)) long hooks_call(struct call *call)
 {
     const long number = call->number, *a = call->a;
     if (needs_library(call)) {
         call->number = on_own_stack(make, call);
+        return 1;
+    }
+    if (calls_copies_memory(number, a)) {
+        call->number = fork_onto_stack(call);
         return 1;
     }
     if (number == SYS_execve) {

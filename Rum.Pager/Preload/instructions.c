@@ -20,6 +20,8 @@ static const char *const wrappers[] = {
     "\x49\x89\xf2\x48\x89\xfa\x48\x89\xce\x48\x89\xdf", /* Go */
     "\x48\x8b\x44\x24\x08",                             /* Go's wrappers that take arguments from the stack */
     "\x48\x8b\x44\x24\x08\x41\x5c",                     /* Go's clone */
+    "\x48\x83\xe6\xf0\x48\x83\xee\x08\x48\x89\x0e",     /* musl's clone */
+    "\x48\x8b\x72\x10\x48\x8b\x52\x18",                 /* musl's syscall, as Debian compiles it */
 };
 
 /* Free Pascal's wrappers reserve their frame, and then move the number and up to six arguments. */
@@ -91,6 +93,13 @@ static int is_wrapper(const unsigned char *start, size_t bytes)
     return 0;
 }
 
+/* A bit for each register that holds the number, which the first move loads. */
+static unsigned holders_after(struct move move, unsigned holders, int is_first)
+{
+    unsigned holds = is_first || (holders >> move.from & 1);
+    return (holders & ~(1u << move.to)) | holds << move.to;
+}
+
 int instructions_lead(const unsigned char *start, const unsigned char *site, struct lead *lead)
 {
     lead->number = ANY_CALL;
@@ -107,7 +116,6 @@ int instructions_lead(const unsigned char *start, const unsigned char *site, str
     lead->allocates = lead->number == SYS_mmap || lead->number == SYS_brk;
     lead->bytes = 0;
     if (lead->number >= NUMBERS || may_continue(start)) return 0;
-    /* A bit for each register that holds the number. */
     unsigned holders = 0;
     const unsigned char *code = start;
     while (code < site) {
@@ -117,11 +125,42 @@ int instructions_lead(const unsigned char *start, const unsigned char *site, str
         }
         struct move move = decode(code);
         if (move.bytes == 0 || code + move.bytes > site) return 0;
-        unsigned holds = code == start || (holders >> move.from & 1);
-        holders = (holders & ~(1u << move.to)) | holds << move.to;
+        holders = holders_after(move, holders, code == start);
         memcpy(lead->code + lead->bytes, code, move.bytes);
         lead->bytes += move.bytes;
         code += move.bytes;
     }
     return code == site && (holders >> RAX & 1);
+}
+
+/* Also those that cannot run at another address, or that change no register. */
+static struct move decode_any(const unsigned char *start)
+{
+    struct move move = decode(start);
+    size_t prefixes = (*start & 0xf0) == REX;
+    const unsigned char *code = start + prefixes;
+    size_t operand = operand_bytes(code + 1) != 0 ? operand_bytes(code + 1) : 1 + sizeof(int32_t);
+    if (move.bytes != 0) return move;
+    if (*start == 0xf8 /* clc */ || *start == 0xf9 /* stc */ || *start == 0xfc /* cld */) move.bytes = 1;
+    if (*code == 0x89 || *code == 0x8b || *code == 0x63 || *code == 0x8d) move.bytes = prefixes + 1 + operand;
+    if (move.bytes > 1 && *code != 0x89) move.to = (code[1] >> 3 & 7) | (prefixes && (*start & REX_R) ? 8 : 0);
+    move.from = NO_REGISTER;
+    return move;
+}
+
+long instructions_number(const unsigned char *start, const unsigned char *site)
+{
+    long number = memcmp(start, "\x31\xc0", 2) == 0 ? 0 /* xor %eax, %eax */
+        : memcmp(start, "\x48\x89\xf8", 3) == 0     ? ANY_CALL /* mov %rdi, %rax */
+        : may_continue(start)                       ? NUMBERS
+                                                    : (long)decode(start).constant;
+    unsigned holders = 0;
+    const unsigned char *code = start;
+    while (number < NUMBERS && code < site) {
+        struct move move = decode_any(code);
+        if (move.bytes == 0) return NO_CALL;
+        holders = holders_after(move, holders, code == start);
+        code += move.bytes;
+    }
+    return code == site && (holders >> RAX & 1) ? number : NO_CALL;
 }

@@ -8,7 +8,7 @@
 #include <stddef.h>
 
 /* The number of a call in a general wrapper, such as syscall(2). */
-enum { ANY_CALL = -1, LEAD_BYTES_MAX = 48 };
+enum { ANY_CALL = -1, NO_CALL = -2, LEAD_BYTES_MAX = 48 };
 
 struct lead {
     long number;
@@ -19,5 +19,8 @@ struct lead {
 
 /* Whether the code at start leads to the syscall instruction at site, which is at most LEAD_BYTES_MAX further. */
 int instructions_lead(const unsigned char *start, const unsigned char *site, struct lead *lead);
+
+/* The number of that call, or NO_CALL. It also accepts code that cannot be redirected. */
+long instructions_number(const unsigned char *start, const unsigned char *site);
 
 #endif

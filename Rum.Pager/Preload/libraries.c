@@ -6,6 +6,7 @@
 #include "cpus.h"
 #include "kernel.h"
 #include "mappings.h"
+#include "program_code.h"
 #include "runtimes.h"
 
 /* The pager finds smaller ones in time by itself. */
@@ -30,6 +31,7 @@ static int find_arrays(struct dl_phdr_info *library, size_t size, void *argument
             *search = (struct search){.code = search->code, .start = start, .end = end};
     }
     if (found) callers_add(library, size, NULL);
+    if (found) program_code_add_library(library, size, NULL);
     search->library = *library;
     return found;
 }

@@ -3,6 +3,7 @@
 
 #include <linux/magic.h>
 #include <sys/mman.h>
+#include <sys/shm.h>
 #include <sys/statfs.h>
 
 #include "anonymous.h"
@@ -13,6 +14,7 @@
 #include "lock.h"
 #include "mover.h"
 #include "overcommit.h"
+#include "program_code.h"
 #include "settings.h"
 #include "unpaged.h"
 
@@ -107,6 +109,7 @@ long mappings_mmap(void *address, size_t length, int protection, int flags, int 
     /* Populating has to wait until it is known that the pages fit. */
     long start = KERNEL(mmap, address, length, protection, paged ? flags & ~MAP_POPULATE : flags, file, offset);
     int made = !kernel_failed(start);
+    if (made) program_code_forget((uintptr_t)start, length);
     newest_file = anonymous ? 0 : start;
     if (made && anonymous && paged == settings.user_mode)
         KERNEL(madvise, start, length, paged ? MADV_SEQUENTIAL : MADV_RANDOM);
@@ -147,9 +150,26 @@ long mappings_mremap(void *address, size_t before, size_t length, int flags, voi
         && !kernel_failed(change(SYS_mremap, (long)address, (long)before, (long)length, 0, 0)))
         before = length;
     long start = change(SYS_mremap, (long)address, (long)before, (long)length, flags, (long)wanted);
+    if (!kernel_failed(start)) program_code_forget((uintptr_t)start, length);
     if (flags & MREMAP_DONTUNMAP) before = 0;
     if (!kernel_failed(start) && length > before) growth_add(length - before);
     return flags & MREMAP_MAYMOVE ? overcommit_explain(start) : start;
+}
+
+/* SHM_REMAP replaces memory without an event, and mremap raises one. */
+long mappings_shmat(int segment, uintptr_t address, int flags)
+{
+    struct shmid_ds status = {0};
+    int replaces = (flags & SHM_REMAP) && address >= PAGE && growth_is_watched();
+    if (!replaces || KERNEL(shmctl, segment, IPC_STAT, &status) != 0) return KERNEL(shmat, segment, address, flags);
+    long attached = KERNEL(shmat, segment, NULL, flags & ~SHM_REMAP), bytes = (long)status.shm_segsz;
+    if (kernel_failed(attached)) return attached;
+    if (flags & SHM_RND) address &= -(uintptr_t)PAGE;
+    if ((uintptr_t)attached == address) return attached;
+    long moved = change(SYS_mremap, attached, bytes, bytes, MREMAP_MAYMOVE | MREMAP_FIXED, (long)address);
+    if (!kernel_failed(moved)) return moved;
+    KERNEL(shmdt, attached);
+    return KERNEL(shmat, segment, address, flags);
 }
 
 /* MADV_RANDOM is this library's mark for memory that stays local. On anonymous memory it only concerns swap. */
@@ -165,13 +185,12 @@ enum { GUARD_REPEATS = 8 };
 long mappings_madvise(void *address, size_t length, int advice)
 {
     if (would_mark((uintptr_t)address, length, advice)) return 0;
-    if (advice == GUARD_INSTALL && length > 0) guards_note_seen();
     long result = advice == MADV_DONTNEED || advice == MADV_FREE || advice == GUARD_INSTALL
         ? change(SYS_madvise, (long)address, (long)length, advice, 0, 0)
         : KERNEL(madvise, address, length, advice);
     /*
-     * The pager has forgotten freed pages, so it could never evict them if they stayed. Guards discard pages without
-     * telling it, and outlast this call.
+     * The pager has forgotten freed pages, so it could never evict them if they stayed. Guards take the markers of
+     * remote pages away, but only an event frees their slots and stops a page that is just leaving or arriving.
      */
     if (result != 0 || (advice != MADV_FREE && advice != GUARD_INSTALL) || !growth_is_watched()) return result;
     change(SYS_madvise, (long)address, (long)length, MADV_DONTNEED, 0, 0);

@@ -6,7 +6,7 @@
 #include "kernel.h"
 
 /* A line of /proc/PID/maps: START-END PERMISSIONS OFFSET DEVICE INODE NAME */
-enum { START, END, PERMISSIONS, INODE = 5 };
+enum { START, END, INODE = 5 };
 
 /* Returns the field of the next letter. */
 static int add_letter(struct mapping *mapping, int field, char letter)
@@ -15,7 +15,6 @@ static int add_letter(struct mapping *mapping, int field, char letter)
     uintptr_t digit = (uintptr_t)(letter >= 'a' ? letter - 'a' + 10 : letter - '0');
     if (field == START) mapping->start = mapping->start * 16 + digit;
     if (field == END) mapping->end = mapping->end * 16 + digit;
-    mapping->is_executable |= field == PERMISSIONS && letter == 'x';
     if (field == INODE) mapping->inode = mapping->inode * 10 + digit;
     return field;
 }

@@ -7,7 +7,6 @@
 struct mapping {
     uintptr_t start, end;
     uint64_t inode; /* 0: it has no file */
-    int is_executable;
 };
 
 /* Visits them in ascending order, until the visitor returns something other than 0. Returns that, or 0. */

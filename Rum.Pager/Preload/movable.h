@@ -13,11 +13,15 @@
  */
 struct movable {
     uint64_t start, end;
+    long gap_count;
+    struct region {
+        uint64_t start, end, kinds;
+    } gaps[32]; /* the exceptions, which are mostly the markers of remote pages */
 };
 
 /*
  * Splits or swaps in the first of some pages if necessary. Returns how many from there on can be moved: 0 if the first
- * must stay. Needs the gate. With known NULL, it searches only those pages.
+ * must stay. Needs the gate.
  */
 uint32_t movable_pages(const struct batch_tools *tools, uint64_t address, uint32_t count, struct movable *known);
 

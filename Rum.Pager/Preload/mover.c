@@ -28,7 +28,7 @@ enum { STOPPED, STARTING, RUNNING };
 static _Atomic uint32_t state, io;
 static struct batch_tools tools;
 static int pager, process, process_stat, inherits_remote;
-static long thread, owner;
+static long thread;
 static const char *failure;
 static struct reply reply;
 
@@ -100,7 +100,8 @@ static const char *join(void)
 {
     int has_stderr = close_inherited();
     if (has_stderr < 0) return "close_range is not permitted here; Linux 5.15 or newer is needed";
-    tools.faults = faults_open_following(settings.user_mode, &tools.moves);
+    int marks = 0;
+    tools.faults = faults_open_following(settings.user_mode, &tools.moves, &marks);
     if (tools.faults < 0 && tools.faults != -EMFILE) return explain_faults(tools.faults);
     tools.moves &= !settings.copies;
     int files[FILES] = {
@@ -124,6 +125,7 @@ static const char *join(void)
             return "/proc/self is not readable (as after a change of user), or the limit on open files is too low "
                    "(ulimit -n)";
     tools.control->moves = (uint32_t)tools.moves;
+    tools.control->marks = (uint32_t)marks;
     tools.control->io = io | (settings.redirects ? IO_UNSEEN : 0);
     if (inherits_remote) tools.control->bytes = copy_smaps(files[FILE_SMAPS]);
     int count = has_stderr ? FILES : FILE_STDERR;
@@ -152,7 +154,6 @@ static int serve(struct control *control)
             futex_wake(&control->request);
         } else if (request != REQUEST_NONE) turns_notify(pager);
         if (control->batch == BATCH_ASKED) {
-            witness_arm();
             if (!eviction_run(&tools, pager)) return 0;
             continue;
         }
@@ -197,7 +198,7 @@ static int run(void *unused)
     cpus_widen(0);
     failure = join();
     if (failure == NULL) witness_begin();
-    if (failure == NULL && inherits_remote) witness_arm();
+    if (failure == NULL && inherits_remote) eviction_guard_forks();
     if (failure == NULL && KERNEL(geteuid, 0) == 0) confine_mover();
     int joined = failure == NULL;
     state = joined ? RUNNING : STOPPED;
@@ -223,7 +224,6 @@ const char *mover_start(int socket, int evicted)
     if (socket >= 0) KERNEL(madvise, own, OWN_BYTES, MADV_DONTFORK);
     tools.staging = (char *)own + STACK_BYTES;
     pager = socket;
-    owner = KERNEL(getpid, 0);
     inherits_remote = evicted;
     state = STARTING;
     thread = kernel_clone(flags, tools.staging, run, NULL);
@@ -237,8 +237,6 @@ const char *mover_start(int socket, int evicted)
 }
 
 struct control *mover_control(void) { return state == RUNNING ? tools.control : NULL; }
-
-int mover_has_evicted(void) { return state == RUNNING && owner == KERNEL(getpid, 0) && tools.control->evicted; }
 
 void mover_request(uint32_t request)
 {

@@ -17,9 +17,6 @@ const char *mover_start(int socket, int evicted);
 /* NULL while there is no mover or no pager. */
 struct control *mover_control(void);
 
-/* Whether pages have left this process. Not so in a child that only shares or has copied its memory. */
-int mover_has_evicted(void);
-
 /* Has a request carried out, and waits for that. Needs the lock on the mappings. */
 void mover_request(uint32_t request);
 

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { PROTOCOL_VERSION = 7, BATCH_PAGES = 256, REASON_BYTES = 1000 };
+enum { PROTOCOL_VERSION = 8, BATCH_PAGES = 256, REASON_BYTES = 1000 };
 
 /* Messages on the socket. JOIN carries the descriptors below; the pager replies to all but LOOK. */
 enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM, MESSAGE_UNPAGED, MESSAGE_END };
@@ -49,10 +49,10 @@ enum { BATCH_IDLE, BATCH_ASKED, BATCH_MOVED, BATCH_PROTECTED, BATCH_UNPINNED, BA
 
 /*
  * What the library knows of the process's I/O. UNSEEN: its reads bypass the C library. RING_SEEN: it has set up an
- * io_uring through the C library. RING_REGISTERS: it has registered buffers or files with one. BUFFERED: direct.c
- * has carried out a read.
+ * io_uring through the C library. RING_REGISTERS: it has registered buffers or files with one. SEARCHED: own_calls.h
+ * has seen all its code. UNFOLLOWED: that code changes mappings in a way that needs markers, and there are none.
  */
-enum { IO_UNSEEN = 1, IO_RING_SEEN = 2, IO_RING_REGISTERS = 4, IO_BUFFERED = 8 };
+enum { IO_UNSEEN = 1, IO_RING_SEEN = 2, IO_RING_REGISTERS = 4, IO_SEARCHED = 8, IO_UNFOLLOWED = 16 };
 
 /* What became of a page of a batch. The contents of MOVED and COPIED pages are in the control area. */
 enum { PAGE_BUSY, PAGE_KEPT, PAGE_MISSING, PAGE_MOVED, PAGE_COPIED };
@@ -78,6 +78,8 @@ struct control {
     uint32_t doubtful_first, doubtful_end; /* a batch's last one, if the mappings may have changed just before it */
     _Atomic uint32_t io;
     _Atomic uint32_t checks_moves; /* the batch needs that answer before its moves; reset when it has come */
+    uint32_t marks;                /* whether the kernel keeps a marker for a page that has left (RemoteMarkers.cs) */
+    uint8_t unmarked[BATCH_PAGES]; /* the page has left without one, so the pager must set it */
     _Alignas(4096) char pages[BATCH_PAGES][4096];
 };
 

@@ -13,6 +13,7 @@
 #include "kernel.h"
 #include "library.h"
 #include "patch.h"
+#include "program_code.h"
 #include "runtimes.h"
 #include "settings.h"
 
@@ -55,6 +56,7 @@ __attribute__((constructor)) static void begin(void)
     KERNEL(madvise, (uintptr_t)__builtin_thread_pointer() & -(uintptr_t)PAGE, 2 * PAGE, MADV_RANDOM);
     library_keep_local();
     dl_iterate_phdr(callers_add, NULL);
+    dl_iterate_phdr(program_code_add_library, NULL);
     if (why == NULL && !settings.musl) why = patch_library();
     if (why == NULL) why = direct_callers_redirect();
     if (why != NULL) growth_give_up(why);

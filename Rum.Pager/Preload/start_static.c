@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 
 #include "growth.h"
+#include "program_code.h"
 #include "settings.h"
 #include "sites.h"
 
@@ -38,6 +39,7 @@ static const char *redirect(const Elf64_Dyn *facts)
     image.bias = value_of(facts, AT_ENTRY) - header.e_entry;
     if (file < 0 || kernel_failed(KERNEL(madvise, (uintptr_t)image.parts & -(uintptr_t)PAGE, PAGE, MADV_POPULATE_READ)))
         return "its headers cannot be read; use rum swap";
+    program_code_add(&image, 0);
     return sites_redirect(&image);
 }
 

@@ -1,12 +1,12 @@
 /*
- * Notices a fork that this library did not see, whose child reads zeros in place of remote pages. The kernel reports
+ * Notices a fork that this library did not see, to explain the end of its child (program_code.h). The kernel reports
  * forks only to a privileged userfaultfd, but it records who inherits a System V shared memory segment.
  */
 #ifndef RUM_PRELOAD_WITNESS_H
 #define RUM_PRELOAD_WITNESS_H
 
-#define WITNESS_WHAT "the program forked by a direct system call, and its results may be wrong: "
-#define WITNESS_WHY "that child reads zeros in place of remote memory; use rum swap"
+#define WITNESS_WHAT "the program forked by a direct system call, and that child was killed: "
+#define WITNESS_WHY "it could not reach its remote memory; fork through the C library, or use rum swap"
 
 /* When the process joins the pager. */
 void witness_begin(void);

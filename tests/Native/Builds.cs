@@ -12,6 +12,7 @@ internal static class Builds
             ".dynamic" => C("gcc"),
             ".direct" => C("gcc", "-DDIRECT"),
             ".static" => C("gcc", "-static", "-DSTATIC"),
+            ".static-direct" => C("gcc", "-static", "-DSTATIC", "-DDIRECT"),
             ".static-pie" => C("gcc", "-static-pie"),
             ".musl" => C("musl-gcc"),
             ".musl-static" => C("musl-gcc", "-static"),

@@ -82,7 +82,9 @@ public sealed class JobKindTests(NativePrograms programs)
     [InlineData("copy", "dynamic", "reads_uncached", "without a page cache")]
     [InlineData("auto", "dynamic", "reads_uncached", "without a page cache")]
     [InlineData("auto", "static", "reads_directly", "does not pin pages")]
-    [InlineData("copy", "dynamic", "opens_directly", "if it reads by inline assembly")]
+    [InlineData("auto", "direct", "reads_directly", "does not pin pages")]
+    [InlineData("copy", "direct", "reads_directly", "does not pin pages")]
+    [InlineData("auto", "dynamic", "reads_directly", null), InlineData("copy", "dynamic", "reads_directly", null)]
     [InlineData("copy", "dynamic", "reads_cached", null), InlineData("auto", "static", "reads_cached", null)]
     [Trait("kind", "long")]
     public void Slow_reads_from_FUSE_survive_eviction(string pager, string build, string test, string? message)

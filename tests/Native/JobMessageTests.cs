@@ -34,22 +34,6 @@ public sealed class JobMessageTests(NativePrograms programs)
     }
 
     [Fact]
-    public void A_fork_that_bypasses_the_C_library_is_reported() =>
-        Assert.Contains("forked by a direct system call", Run("forks_directly").Output);
-
-    [Theory]
-    [InlineData("inline_call", 13), InlineData("wrapper_of_madvise", 13), InlineData("wrapper_of_any_call", 13)]
-    [InlineData("computed_advice", 13), InlineData("computed_argument", 13), InlineData("trace_in_the_kernel", 19)]
-    [InlineData("other_advice", 13), InlineData("library", 13)]
-    public void A_guard_is_reported_if_it_bypasses_the_C_library(string test, int minorVersion)
-    {
-        Assert.SkipWhen(Environment.OSVersion.Version < new Version(6, minorVersion), $"needs Linux 6.{minorVersion}");
-        (int code, string output) = RunProgram("guards", test, []);
-        Assert.True(code == 0, output);
-        Assert.Equal(test is not ("library" or "other_advice"), output.Contains("guard pages by a direct system call"));
-    }
-
-    [Fact]
     public void Small_mappings_that_add_up_are_reported() =>
         Assert.Matches(@"MiB of stacks cannot be paged.*\(process \d+\)", Run("has_many_stacks").Output);
 
@@ -73,14 +57,11 @@ public sealed class JobMessageTests(NativePrograms programs)
             test.StartsWith("changes_its_", StringComparison.Ordinal)
             || test is "enters_namespaces" or "leaves_the_network";
         Assert.SkipWhen(needsRoot && !Environment.IsPrivilegedProcess, "namespaces, chroot and seteuid need root");
-        return RunProgram("unusual", test, launcher);
-    }
-
-    private (int Code, string Output) RunProgram(string program, string test, string[] launcher) =>
-        programs.Run(
+        return programs.Run(
             [("RUM_MACHINES", programs.Machines), ("RUM_START_TIMEOUT", "60s"), ("RUM_RUN_MEMORY", "48M")],
             [.. launcher, "/usr/bin/env", "LD_PRELOAD=librum-preload.so"],
-            program,
+            "unusual",
             test
         );
+    }
 }

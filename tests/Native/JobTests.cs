@@ -18,6 +18,7 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
     [InlineData(1, "auto", "mappings", 0), InlineData(2, "copy", "mappings", 0)]
     [InlineData(1, "auto", "mappings.direct", 0), InlineData(2, "copy", "mappings.direct", 0)]
     [InlineData(1, "auto", "mappings.static", 0), InlineData(2, "copy", "mappings.static", 0)]
+    [InlineData(1, "auto", "mappings.static-direct", 0), InlineData(2, "copy", "mappings.static-direct", 0)]
     [InlineData(1, "auto", "mappings.direct", 4), InlineData(2, "copy", "mappings.static", 1)]
     [Trait("kind", "long")]
     public void Mappings_threads_and_forks_give_the_same_results_as_without_RUM(
@@ -34,10 +35,9 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
             Assert.True(code == 0, expected);
             (code, string output) = Run([TinyCache, .. Paging(pager, workers)], null, program, words);
             Assert.True(code == 0 && output.StartsWith(expected, StringComparison.Ordinal), $"seed {seed}: {output}");
-            Assert.True(Figure(output, "evictions") > 1000, output[expected.Length..]);
+            Assert.True(IsPagedIfFollowed(output), output[expected.Length..]);
             Assert.Equal(workers, Figure(output, "workers"));
-            if (program == "mappings")
-                Assert.DoesNotContain(UnknownOrder, output);
+            Assert.DoesNotContain(UnknownOrder, output);
         }
     }
 
@@ -67,8 +67,8 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
         foreach (string test in programs.List("races"))
         {
             (int code, string output) = Run([TinyCache, Statistics, ("RUM_PAGER", pager)], null, "races", test);
-            Assert.True(code == 0 && Figure(output, "evictions") > 1000, $"{test}: {output}");
-            Assert.Equal(test is "moves_onto_others" or "resizes", output.Contains(UnknownOrder));
+            Assert.True(code == 0 && IsPagedIfFollowed(output), $"{test}: {output}");
+            Assert.DoesNotContain(UnknownOrder, output);
         }
     }
 
@@ -240,6 +240,10 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
             ("RUM_TRANSPORT", workers > 1 ? "udp" : "auto"),
         ];
 
+    private static bool IsPagedIfFollowed(string output) =>
+        Figure(output, "evictions") > 1000
+        || Environment.OSVersion.Version < new Version(6, 4) && output.Contains("its own code calls");
+
     private static int Figure(string output, string name) =>
         int.Parse(
             Figures().Matches(output).First(match => match.Groups[1].Value == name).Groups[2].Value,
@@ -256,7 +260,7 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
     private (int, string) Run((string, string)[] settings, LimitedGroup? group, string program, params string[] words)
     {
         string[] limit = group?.Launcher ?? [],
-            parent = Path.GetExtension(program) == ".static" ? ["env"] : [];
+            parent = program.Contains(".static") ? ["env"] : [];
         return programs.Run(
             [("RUM_MACHINES", programs.Machines), ("RUM_START_TIMEOUT", "60s"), ("RUM_RUN_REQUIRE", "on"), .. settings],
             [.. limit, .. OtherUser.WithFaultDevice(), "/usr/bin/env", "LD_PRELOAD=librum-preload.so", .. parent],

@@ -13,6 +13,10 @@ internal readonly record struct MappingChange(ChangeKind Kind, long First, long 
 {
     internal long End => First + Count;
 
+    /// <summary>The same change of only some of its pages.</summary>
+    internal MappingChange Part(long first, long end) =>
+        new(Kind, first, end - first, Kind == ChangeKind.Remap ? To + first - First : 0);
+
     /// <summary>Whether it takes pages out of a range.</summary>
     internal bool Empties(long first, long count) => First < first + count && first < End;
 

@@ -2,8 +2,9 @@ namespace Rum.Pager.Jobs;
 
 /// <summary>
 /// Notices when the order of changes is unknown. If an mremap into a range is reported, and then a call that
-/// frees the range, that call may also have come first and been reported late. <see cref="ChangeQueue"/> can tell only
-/// if the range had pages. The C library's mremap waits for <see cref="Settle"/>, so this takes a direct system call.
+/// frees the range, that call may also have come first and been reported late. <see cref="ChangeQueue"/> can tell if
+/// the range had pages, or by markers. The C library's mremap waits for <see cref="Settle"/>, so this takes a direct
+/// system call.
 /// </summary>
 internal sealed class RecentMoves
 {
@@ -14,18 +15,18 @@ internal sealed class RecentMoves
 
     internal bool Any => _moves.Count > 0;
 
-    internal void Add(MappingChange change)
+    /// <summary>Returns whether the change may have come before a move that was reported earlier.</summary>
+    internal bool Add(MappingChange change)
     {
         if (change.Kind == ChangeKind.Discard)
-            return;
+            return false;
+        bool mayBeLate = _moves.Count == MovesMax;
         foreach (MappingChange move in _moves)
-            _hasDoubt |= move.Fills(change.First, change.Count);
-        if (change.Kind != ChangeKind.Remap)
-            return;
-        if (_moves.Count < MovesMax)
+            mayBeLate |= move.Fills(change.First, change.Count);
+        if (change.Kind == ChangeKind.Remap && _moves.Count < MovesMax)
             _moves.Add(change);
-        else
-            _hasDoubt = true;
+        _hasDoubt |= mayBeLate;
+        return mayBeLate;
     }
 
     /// <summary>The kernel has reported every change so far, so all further ones are later.</summary>

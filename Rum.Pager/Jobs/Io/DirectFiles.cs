@@ -42,7 +42,7 @@ internal sealed unsafe partial class DirectFiles(string processId) : IDisposable
     /// The search ends at a file of one of the kinds in <paramref name="enough"/>. The next search begins with that
     /// file, because each batch asks again while it is open.
     /// </summary>
-    internal FileKinds Find(MountTable mounts, FileKinds enough = 0)
+    internal FileKinds Find(MountTable mounts, FileKinds enough)
     {
         const int capacity = 4096;
         fixed (byte* last = _last)

@@ -12,9 +12,6 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
     // The mappings are read again after this time, even if their total size is the same.
     private const long MappingsNs = 1_000_000_000;
 
-    // The search for a doubt takes at most 1% of the time.
-    private const int SearchPause = 100;
-
     private const string StaysLocal = "the program's memory stays local while ",
         WhenCopying =
             ": eviction by copying cannot tell which pages are pinned for I/O. Use Linux 6.8 or later without "
@@ -27,12 +24,13 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
             StaysLocal
             + "it has a file open on a FUSE or 9p mount without a page cache, whose reads eviction could lose. Mount "
             + "it with a cache (no direct_io), or use rum swap",
-        UnseenReads =
-            "the program has a file open with O_DIRECT. Here only reads through the C library are safe from eviction; "
-            + "if it reads by inline assembly, data may be lost. Use rum swap in that case",
-        UnseenFiles =
-            "the program has registered files with io_uring. If it reads one with O_DIRECT from a network file "
-            + "system, data may be lost. Use rum swap in that case";
+        Registered =
+            StaysLocal
+            + "it has registered files with io_uring, which may be on a file system that does not pin pages for I/O, "
+            + "such as NFS. Run it without that mount or without registered files, or use rum swap",
+        Unfollowed =
+            "the program's memory stays local: its own code calls munmap, mremap or shmat directly, which this "
+            + "kernel does not let RUM follow. Use Linux 6.4 or later, or rum swap";
 
     private static readonly string[] Devices =
     [
@@ -48,7 +46,6 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
     private readonly ProcessMounts _mounts = new(processId, canMove);
     private byte[]? _text;
     private (long Size, long UntilNs) _mappings;
-    private long _searchNs;
     private bool _hasPins,
         _hasRing,
         _hasAio,
@@ -56,9 +53,6 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
 
     /// <summary>Why no page of the last batch could leave, as a message; otherwise null.</summary>
     internal string? Cause { get; private set; }
-
-    /// <summary>A warning about reads that cannot be ruled out, although pages leave; otherwise null.</summary>
-    internal string? Doubt { get; private set; }
 
     /// <summary>Returns whether <see cref="MayBePinned"/> must be asked even for pages that will be moved.</summary>
     internal bool BeginBatch(IoKinds io, long nowNs)
@@ -68,12 +62,7 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
             return false;
         if (canMove)
             ReadStatus(nowNs);
-        if (Doubt is null && nowNs >= _searchNs)
-        {
-            Doubt = FindDoubt(io, nowNs);
-            _searchNs = nowNs + SearchPause * (MonotonicClock.NowNs - nowNs);
-        }
-        return canMove && (_mounts.Table.HasUncached || ReadsUnseen(io));
+        return canMove && (_mounts.Table.HasUncached || ReadsUnseen(io) || (io & IoKinds.Searched) == 0);
     }
 
     /// <summary>For pages that are write-protected, so that no new read can begin in them.</summary>
@@ -99,7 +88,8 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
         ReadStatus(nowNs);
         // The kernel counts a ring's pins late, and root's not at all. Only a ring whose calls are seen is harmless.
         bool mayRegister = (io & IoKinds.RingRegisters) != 0 || _hasRing && (io & IoKinds.RingSeen) == 0;
-        return _hasPins ? $"{StaysLocal}it has registered buffers, as for io_uring or RDMA{WhenCopying}"
+        return (io & IoKinds.Unfollowed) != 0 ? Unfollowed
+            : _hasPins ? $"{StaysLocal}it has registered buffers, as for io_uring or RDMA{WhenCopying}"
             : mayRegister ? $"{StaysLocal}it uses io_uring{WhenCopying}"
             : _hasDevice ? $"{StaysLocal}it uses a GPU, RDMA or VFIO{WhenCopying}"
             : null;
@@ -112,21 +102,14 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
         FileKinds unsafeKinds = FileKinds.Uncached;
         if (ReadsUnseen(io))
             unsafeKinds |= moves ? FileKinds.Unpinned : FileKinds.Unpinned | FileKinds.Direct;
+        if (_mounts.Table.HasUnpinned)
+            unsafeKinds |= FileKinds.Registered;
         FileKinds open = _files.Find(_mounts.Table, unsafeKinds) & unsafeKinds;
         return (open & FileKinds.Uncached) != 0 ? Uncached
             : (open & FileKinds.Unpinned) != 0 ? Unpinned
+            : (open & FileKinds.Registered) != 0 ? Registered
             : (open & FileKinds.Direct) != 0 ? $"{StaysLocal}it has a file open with O_DIRECT{WhenCopying}"
             : null;
-    }
-
-    private string? FindDoubt(IoKinds io, long nowNs)
-    {
-        ReadStatus(nowNs);
-        FileKinds open = _files.Find(_mounts.Table);
-        if (canMove && (open & FileKinds.Registered) != 0)
-            return UnseenFiles;
-        bool isCovered = ReadsUnseen(io) || (io & IoKinds.Buffered) != 0;
-        return !isCovered && (open & (canMove ? FileKinds.Unpinned : FileKinds.Direct)) != 0 ? UnseenReads : null;
     }
 
     private void ReadStatus(long nowNs)

@@ -57,6 +57,8 @@ internal sealed unsafe partial class ControlArea : IDisposable
 
     internal bool CanMove => _header->Moves != 0;
 
+    internal bool CanMark => _header->Marks != 0;
+
     /// <summary>Null unless the file is large enough and cannot shrink, which would crash the pager.</summary>
     internal static ControlArea? Map(int file)
     {
@@ -137,6 +139,8 @@ internal sealed unsafe partial class ControlArea : IDisposable
     internal long PageOf(int index) => _header->Addresses[index] >> Layout.PageShift;
 
     internal PageOutcome OutcomeOf(int index) => (PageOutcome)_header->Outcomes[index];
+
+    internal bool IsUnmarked(int index) => _header->Unmarked[index] != 0;
 
     internal byte* ImageOf(int index) => (byte*)_header + ((index + 1) << Layout.PageShift);
 

@@ -12,7 +12,7 @@ namespace Rum.Pager.Jobs;
 /// between the mover's check and its mremap. That ends the batch, so only the last run can hold pages that the pager
 /// did not choose. If the program moved them there, they are put back. If it mapped them anew, they are lost.
 /// </summary>
-internal sealed unsafe class CopiedRuns(ControlArea control, Userfaultfd faults, int pageMap)
+internal sealed unsafe class CopiedRuns(ControlArea control, Userfaultfd faults, int pageMap, RemoteMarkers markers)
 {
     // The pages of a last run, whose images stay in the control area until the next batch.
     private readonly List<(int Index, long Page, bool WasMovedHere)> _doubtful = [];
@@ -43,6 +43,8 @@ internal sealed unsafe class CopiedRuns(ControlArea control, Userfaultfd faults,
         {
             if (control.OutcomeOf(i) != PageOutcome.Copied)
                 continue;
+            // The mover may have marked another mapping, or have taken the markers of one that was moved here.
+            markers.AddUnmarked(control.PageOf(i));
             if (isUnregistered)
                 _hasLoss |= new ReadOnlySpan<byte>(control.ImageOf(i), Layout.PageSize).ContainsAnyExcept((byte)0);
             else

@@ -1,6 +1,3 @@
-using System.Runtime.InteropServices;
-using Rum.FastPath.Linux;
-using Rum.Pager.Paging;
 using static Rum.Pager.Linux.PageMapBits;
 
 namespace Rum.Pager.Jobs;
@@ -18,10 +15,9 @@ internal static class GuardPages
     {
         if (!MayExist)
             return count;
-        Span<ulong> entries = stackalloc ulong[PageBlock.Pages];
-        int known = ProcFile.Read(pageMap, MemoryMarshal.AsBytes(entries[..count]), page * sizeof(ulong)).Length;
+        Span<ulong> entries = Read(pageMap, page, stackalloc ulong[count]);
         // The page map shows a guard like a page in swap, which cannot be filled either.
-        for (int i = 0; i < known / sizeof(ulong); i++)
+        for (int i = 0; i < entries.Length; i++)
             if ((entries[i] & (Swapped | WriteProtected)) == Swapped)
                 return i;
         return count;

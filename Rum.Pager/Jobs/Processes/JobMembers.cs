@@ -185,7 +185,7 @@ internal sealed unsafe class JobMembers
     {
         if (parent.IsWatched && !(link.Wait ??= new(_budget, parent, nowNs)).IsOver(_roomWait, nowNs))
             return false;
-        if (!parent.TryDrain())
+        if (!parent.TryDrain() || !parent.Markers.TryDropDiscarded())
             return false;
         link.Inheritance = new(_engine.Add(parent.Space), parent.IsWatched);
         link.Socket.Reply();

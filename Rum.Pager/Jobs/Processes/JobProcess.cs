@@ -50,16 +50,20 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
             PagerNative.Close(PageMap);
             PageMap = ProcFile.Open($"/proc/{Id}/pagemap");
         }
-        Copies = new(control, Faults, PageMap);
-        WorkerInstalls = new(engine.Workers, new InstallTarget(Faults));
+        Markers = new(Faults, PageMap, space.Table, control.CanMark);
+        Copies = new(control, Faults, PageMap, Markers);
+        WorkerInstalls = new(engine.Workers, new InstallTarget(Faults, Markers));
         _hashes = new(engine.Workers, engine.Hash, this);
         Pins = new(Id, Status.Descriptor, control.CanMove);
-        Changes = new(space.Table, change =>
+        Changes = new(space.Table, Follow, Markers.IsOn ? Markers : null);
+        Messages = new(Faults, control, Copies, Changes, Moves);
+
+        void Follow(MappingChange change)
         {
             engine.Follow(space, change);
             Copies.Follow(change);
-        });
-        Messages = new(Faults, control, Copies, Changes, Moves);
+            Markers.Follow(change);
+        }
     }
 
     internal string Id { get; }
@@ -111,6 +115,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
 
     internal CopiedRuns Copies { get; }
 
+    internal RemoteMarkers Markers { get; }
+
     internal ThreadNodes? Nodes { get; }
 
     internal PinCheck Pins { get; }
@@ -127,7 +133,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     internal bool AsksForPins => Space.IsMoving && Control.Batch == BatchState.Protected;
 
     /// <summary>Whether the table lacks a change that the kernel has reported. Nothing may be installed then.</summary>
-    internal bool IsChanging => !Changes.IsEmpty || Copies.HasImages;
+    internal bool IsChanging => !Changes.IsEmpty || Copies.HasImages || Markers.HasUnmarked;
 
     public bool HasMoved => Control.Batch == BatchState.Moved && !_hashes.IsPending;
 
@@ -172,7 +178,10 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         if (!Changes.IsEmpty && !Faults.HasUnreadChange())
             Changes.ApplyAll();
         if (Changes.IsEmpty)
+        {
+            Markers.MarkUnmarked();
             Copies.Restore(Table);
+        }
         if (IsChanging)
             Space.IsDraining = true;
         else
@@ -198,16 +207,13 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
 
     public int Install(long page, byte* images, int count)
     {
-        if (IsChanging)
-            return -PagerNative.Eagain;
-        _policy?.Prefer(Nodes!.NodeFor(page));
-        long bytes = Faults.CopyPages(AddressOf(page), images, (long)count << Layout.PageShift);
-        return (int)(bytes < 0 ? bytes : bytes >> Layout.PageShift);
+        int marked = IsChanging ? -PagerNative.Eagain : Markers.CountMarked(page, count);
+        return marked < 0 ? marked : Copy(page, images, marked);
     }
 
     public int FillZeros(long page, int count) =>
         IsChanging ? -PagerNative.Eagain
-        : GuardPages.CountUnguarded(PageMap, page, count) is > 0 and var run ? Install(page, IProcessMemory.Zeros, run)
+        : GuardPages.CountUnguarded(PageMap, page, count) is > 0 and var run ? Copy(page, IProcessMemory.Zeros, run)
         : -PagerNative.Eexist;
 
     // The kernel checks the destination before it reads the source.
@@ -217,8 +223,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
             is -PagerNative.Efault
                 or -PagerNative.Eexist;
 
-    public int Unprotect(long page, int count) =>
-        IsChanging ? -PagerNative.Eagain : Faults.ProtectPages(AddressOf(page), (long)count << Layout.PageShift, false);
+    public int Unprotect(long page, int count) => IsChanging ? -PagerNative.Eagain : Markers.Unprotect(page, count);
 
     public void Wake(long page) => Faults.WakeRange(AddressOf(page), Layout.PageSize);
 
@@ -238,6 +243,9 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     public void EndBatch()
     {
         _hashes.EndBatch();
+        for (int i = 0; i < Space.BatchPages; i++)
+            if (Control.IsUnmarked(i))
+                Markers.AddUnmarked(Control.PageOf(i));
         Copies.EndBatch();
         Control.EndBatch();
         if (IsStopped)
@@ -251,7 +259,7 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         const int sigbus = 7;
         if (IsChanging)
             return;
-        long result = Faults.PoisonPages(AddressOf(page), Layout.PageSize);
+        long result = Markers.Poison(page);
         if (result == -PagerNative.Einval)
             Signal(sigbus);
     }
@@ -266,6 +274,13 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
         PagerNative.Close(Smaps);
         PagerNative.Close(_statm);
         Status.Dispose();
+    }
+
+    private int Copy(long page, byte* images, int count)
+    {
+        _policy?.Prefer(Nodes!.NodeFor(page));
+        long bytes = Faults.CopyPages(AddressOf(page), images, (long)count << Layout.PageShift);
+        return (int)(bytes < 0 ? bytes : bytes >> Layout.PageShift);
     }
 
     private void CheckStopped()

@@ -60,14 +60,15 @@ internal enum IoKinds : uint
     Unseen = 1,
     RingSeen = 2,
     RingRegisters = 4,
-    Buffered = 8,
+    Searched = 8,
+    Unfollowed = 16,
 }
 
 /// <summary>struct message.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal struct JobMessage
 {
-    internal const uint CurrentVersion = 7;
+    internal const uint CurrentVersion = 8;
 
     internal uint Version;
     internal MessageKind Kind;
@@ -105,4 +106,6 @@ internal unsafe struct ControlHeader
     internal uint DoubtfulEnd;
     internal volatile IoKinds Io;
     internal volatile uint ChecksMoves;
+    internal uint Marks;
+    internal fixed byte Unmarked[BatchPagesMax];
 }

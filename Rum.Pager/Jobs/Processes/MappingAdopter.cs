@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
@@ -17,7 +16,7 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
     // The page map of a larger mapping is read only if smaps has counted a page in it.
     private const long SmallPages = 1L << (30 - Layout.PageShift);
     private const int ProtectTriesMax = 10_000,
-        ProtectedLeavesAtOnce = 256;
+        ProtectsAtOnce = 256;
 
     private readonly MappingList _list = new();
     private readonly ulong[] _pageMap = new ulong[8192];
@@ -54,12 +53,12 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
             bool used = child.Table.NextUsed(mapping.First, end) < end;
             if (!used && !IsPaged(child, mapping))
                 continue;
-            if (!TryRegister(child, mapping) && used)
+            if (!(TryRegister(child, mapping) && child.Markers.TryMarkInherited(mapping)) && used)
                 return false;
         }
         child.Table.Clear(end, long.MaxValue);
         child.UnpagedPages = child.AnonymousPages - child.Table.Local;
-        child.UnprotectedFrom = 0;
+        child.UnprotectedFrom = child.Markers.IsOn ? null : 0;
         return end > 0;
     }
 
@@ -71,18 +70,16 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
     {
         PageTable table = process.Table;
         long page = table.NextLocal(process.UnprotectedFrom!.Value, long.MaxValue);
-        for (int left = ProtectedLeavesAtOnce; left > 0 && page < long.MaxValue; left--)
+        for (int left = ProtectsAtOnce; left > 0 && page < long.MaxValue; left--)
         {
             long end = (page | (PageTable.LeafPages - 1)) + 1;
-            // The rest of the 2 MiB may belong to other mappings.
-            bool whole = Protect(process, page, end, true);
-            while (!whole && page < end)
+            // The rest of the 2 MiB may belong to other mappings, or have pages that must not get their markers back.
+            if (process.Markers.IsOn || !Protect(process, page, end))
             {
                 long last = page;
                 while (last + 1 < end && table[last + 1].IsLocal)
                     last++;
-                Protect(process, page, last + 1, true);
-                page = table.NextLocal(last + 1, end);
+                Protect(process, page, end = last + 1);
             }
             page = table.NextLocal(end, long.MaxValue);
         }
@@ -99,40 +96,65 @@ internal sealed class MappingAdopter(Action<JobProcess> readEvents)
             writeProtect: true
         ) == 0;
 
-    // Only a page of a registered mapping gets write-protected, whatever the program has mapped here meanwhile.
     private void EnterPages(JobProcess process, Mapping mapping)
     {
-        if (!Protect(process, mapping.First, mapping.End, true))
-            return;
-        for (long first = mapping.First; first < mapping.End; first += _pageMap.Length)
+        for (long first = mapping.First, end; first < mapping.End; first = end)
         {
-            Span<ulong> entries = _pageMap.AsSpan(0, (int)Math.Min(mapping.End - first, _pageMap.Length));
-            int count = ProcFile.Read(process.PageMap, MemoryMarshal.AsBytes(entries), first * sizeof(ulong)).Length;
-            for (int i = 0; i < count / sizeof(ulong); i++)
-            {
-                bool there = (entries[i] & PresentOrSwapped) != 0 && (entries[i] & WriteProtected) != 0;
-                if (there && process.Table[first + i] == default)
-                    process.Table[first + i] = PageEntry.New;
-            }
+            end = Math.Min((first | (_pageMap.Length - 1L)) + 1, mapping.End);
+            for (int tries = 0; tries < ProtectTriesMax && !TryEnterPages(process, first, end); tries++)
+                AwaitChange(process);
         }
-        if (!process.Space.HasRelatives)
-            Protect(process, mapping.First, mapping.End, false);
     }
 
-    private bool Protect(JobProcess process, long first, long end, bool on)
+    // The protection changes only in a registered mapping, whatever the program has mapped here meanwhile.
+    private bool TryEnterPages(JobProcess process, long first, long end)
+    {
+        if (process.IsChanging)
+            return false;
+        Span<ulong> entries = Read(process.PageMap, first, _pageMap.AsSpan(0, (int)(end - first)));
+        for (int start = 0, stop; start < entries.Length; start = stop + 1)
+        {
+            stop = start;
+            while (stop < entries.Length && IsNew(entries[stop], process.Table[first + stop]))
+                stop++;
+            if (stop == start)
+                continue;
+            int error = SetProtection(process, first + start, first + stop, process.Space.HasRelatives);
+            if (error == -PagerNative.Eagain)
+                return false;
+            for (long page = first + start; error == 0 && page < first + stop; page++)
+            {
+                process.Table[page] = default;
+                process.Table[page] = PageEntry.New;
+            }
+        }
+        return true;
+    }
+
+    // The table may still have a remote page of a mapping that was replaced without an event.
+    private static bool IsNew(ulong bits, PageEntry entry) =>
+        (bits & Present) != 0
+            ? entry.Place is PagePlace.None or PagePlace.Remote
+            : (bits & (Swapped | Guard | WriteProtected)) == Swapped && entry == default;
+
+    private bool Protect(JobProcess process, long first, long end)
     {
         for (int tries = 0; tries < ProtectTriesMax; tries++)
         {
-            int error = process.Faults.ProtectPages(
-                (nint)(first << Layout.PageShift),
-                (end - first) << Layout.PageShift,
-                on
-            );
+            int error = SetProtection(process, first, end, true);
             if (error != -PagerNative.Eagain)
                 return error == 0;
-            readEvents(process);
-            _ = Scheduling.sched_yield();
+            AwaitChange(process);
         }
         return false;
     }
+
+    private void AwaitChange(JobProcess process)
+    {
+        readEvents(process);
+        _ = Scheduling.sched_yield();
+    }
+
+    private static int SetProtection(JobProcess process, long first, long end, bool on) =>
+        process.Faults.ProtectPages((nint)(first << Layout.PageShift), (end - first) << Layout.PageShift, on);
 }

@@ -65,9 +65,5 @@ internal sealed unsafe class ProcessMessages(
         return _messages.AsSpan(0, count);
     }
 
-    private void Add(MappingChange change)
-    {
-        changes.Add(change);
-        moves.Add(change);
-    }
+    private void Add(MappingChange change) => changes.Add(change, mayBeLate: moves.Add(change));
 }

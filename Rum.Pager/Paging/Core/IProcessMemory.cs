@@ -7,7 +7,7 @@ namespace Rum.Pager.Paging;
 /// <summary>
 /// The first seam of <see cref="PagerCore"/>: an address space, which is a region of this process or a whole process
 /// of a job. Errors are those of userfaultfd, as negative numbers. EAGAIN: the mappings are changing, and nothing
-/// succeeds until the pager has learned how.
+/// succeeds until the pager has learned how. ESTALE: the program has discarded the page that was fetched.
 /// </summary>
 internal unsafe interface IProcessMemory
 {

@@ -43,6 +43,8 @@ internal sealed unsafe partial class PageReader
                 : fetch.Space.Memory.Install(fetch.First + i, room.AddressOf(fetch.At[i].Frame), count);
             if (installed is -PagerNative.Eagain or -PagerNative.Enomem)
                 return false;
+            if (installed == -PagerNative.Estale)
+                fetch.Space.Table[fetch.First + i] = default;
             if (installed == -PagerNative.Eexist)
                 fetch.Space.Memory.Wake(fetch.First + i);
             // A page that the table lacks may be one that the program is discarding. Evicting it would bring it back.

@@ -10,6 +10,8 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
+#include "direct.h"
+
 enum { BYTES = 64 << 10, WORK = 48 << 20, SEED = 7 };
 
 /* The mount's root is the file, in a private /var/tmp. */
@@ -71,7 +73,11 @@ static void evict(void)
 
 static void *read_file(void *buffer)
 {
+#ifdef DIRECT
+    CHECK(DIRECTLY(pread64, file, buffer, BYTES, 0) == BYTES, "%s", strerror(errno));
+#else
     CHECK(pread(file, buffer, BYTES, 0) == BYTES, "%s", strerror(errno));
+#endif
     return NULL;
 }
 
@@ -97,19 +103,11 @@ static void reads_uncached(void) { read_slowly(FOPEN_DIRECT_IO, 0); }
 
 static void reads_directly(void) { read_slowly(0, O_DIRECT); }
 
-static void opens_directly(void)
-{
-    mount_file(0);
-    CHECK(open(path, O_RDONLY | O_DIRECT) >= 0, "%s", strerror(errno));
-    evict();
-}
-
 static const struct test tests[] = {
     {"mounts", mounts},
     {"reads_cached", reads_cached},
     {"reads_uncached", reads_uncached},
     {"reads_directly", reads_directly},
-    {"opens_directly", opens_directly},
 };
 
 int main(int argc, char **argv) { return RUN(tests); }

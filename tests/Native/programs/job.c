@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
 #include <sys/mman.h>
@@ -104,6 +105,23 @@ static void ends_only_its_thread(void)
     verify(filled(LARGE / 16, 1), LARGE / 16, 1);
     CHECK(clone(return_seven, stack + sizeof stack, SIGCHLD, NULL) > 0 && wait(&status) > 0, "clone");
     DIRECTLY(exit, WEXITSTATUS(status) + 1);
+}
+
+/* An arena may skip the pages that are neither present nor swapped when it clears itself. */
+static void reads_its_page_map(void)
+{
+    enum { BYTES = LARGE / 4 };
+    static uint64_t entries[BYTES / PAGE];
+    char *memory = filled(BYTES, 1);
+    size_t swapped = 0, absent = 0;
+    int map = open("/proc/self/pagemap", O_RDONLY);
+    CHECK(pread(map, entries, sizeof entries, (off_t)((uintptr_t)memory / PAGE * sizeof *entries)) > 0, "pagemap");
+    for (size_t i = 0; i < BYTES / PAGE; i++) {
+        swapped += entries[i] >> 62 == 1;
+        absent += entries[i] >> 62 == 0;
+    }
+    /* A batch may be on its way out. */
+    CHECK(swapped > BYTES / PAGE / 2 && absent <= 256, "%zu pages are swapped, and %zu absent", swapped, absent);
 }
 
 static void changes_its_user(void)
@@ -381,6 +399,7 @@ static const struct test tests[] = {
     {"uses_memory_of_every_kind", uses_memory_of_every_kind},
     {"leaves_its_memory_to_a_child", leaves_its_memory_to_a_child},
     {"ends_with_its_last_thread", ends_with_its_last_thread},
+    {"reads_its_page_map", reads_its_page_map},
     {"ends_only_its_thread", ends_only_its_thread},
     {"changes_its_user", changes_its_user},
     {"adopts_orphans_and_finds_no_child", adopts_orphans_and_finds_no_child},

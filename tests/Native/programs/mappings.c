@@ -1,7 +1,8 @@
 // Runs a seeded sequence of memory calls in several threads and forked processes, and prints a transcript that depends
 // on neither addresses nor scheduling: runs with and without RUM must print the same. A model of every page stops the
 // program at the first wrong byte or result. Temporary files go to $TMPDIR, by default /var/tmp.
-// With -DDIRECT, most calls that change mappings bypass the C library. -DSTATIC is for static linking.
+// With -DDIRECT, the calls that replace, discard or move memory bypass the C library and every hook of RUM; forks.c has
+// the ways to copy a process. -DSTATIC is for static linking.
 // usage: mappings SEED [STEPS]   STEPS is per thread. Exit codes: 0 right, 1 wrong, 2 usage.
 #include <errno.h>
 #include <fcntl.h>
@@ -16,7 +17,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/shm.h>
 #include <sys/uio.h>
+#include <sys/utsname.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -29,7 +32,18 @@ static _Thread_local unsigned mappings_made;
 #define mremap(...) ((void *)DIRECTLY(mremap, __VA_ARGS__))
 #define munmap(...) DIRECTLY(munmap, __VA_ARGS__)
 #define mprotect(...) DIRECTLY(mprotect, __VA_ARGS__)
-#define madvise(...) DIRECTLY(madvise, __VA_ARGS__)
+#define madvise(...) direct_advice(__VA_ARGS__)
+#define shmat(...) ((void *)DIRECTLY(shmat, __VA_ARGS__))
+#define shmdt(...) DIRECTLY(shmdt, __VA_ARGS__)
+
+// Since Linux 6.13, process_madvise takes any advice for the caller's own process.
+static long direct_advice(void *start, size_t bytes, int advice) {
+    static _Thread_local unsigned calls;
+    long process = calls++ % 2 && bytes > 0 ? DIRECTLY(pidfd_open, getpid(), 0) : -1;
+    long advised = process < 0 ? -1 : DIRECTLY(process_madvise, process, (&(struct iovec){start, bytes}), 1, advice);
+    if (process >= 0) close((int)process);
+    return advised == (long)bytes ? 0 : DIRECTLY(madvise, start, bytes, advice);
+}
 #endif
 
 // A static program keeps priority inheritance, which fails on a remote page.
@@ -485,6 +499,21 @@ static void do_map_private_file(void) { map_small(PRIVATE_FILE); }
 
 static void do_map_shared_file(void) { map_small(SHARED_FILE); }
 
+// The kernel reports no event for the memory that a segment replaces.
+static void do_attach_segment(void) {
+    struct range range = random_range(&self->window);
+    int segment = shmget(IPC_PRIVATE, bytes_of(range), 0600);
+    REQUIRE(segment >= 0);
+    void *attached = shmat(segment, start_of(range), SHM_REMAP);
+    REQUIRE(shmctl(segment, IPC_RMID, NULL) == 0 && attached == start_of(range));
+    set_mapping(range, SHARED, READ_WRITE);
+    use_new(part(range, 0, smaller(range.count, 8)));
+    REQUIRE(shmdt(attached) == 0);
+    set_mapping(range, HOLE, PROT_NONE);
+    note(range);
+    if (below(4) != 0) map(range, PRIVATE, READ_WRITE, MAP_FIXED_NOREPLACE);
+}
+
 static void do_reserve(void) { map(random_range(&self->window), PRIVATE, PROT_NONE, MAP_FIXED | MAP_NORESERVE); }
 
 static void do_unmap(void) {
@@ -604,7 +633,9 @@ static struct range advise(struct area *area, bool (*suitable)(const struct page
 }
 
 static void do_discard(void) {
-    struct range range = advise(random_area(), is_mapped, MADV_DONTNEED);
+    enum { DONTNEED_LOCKED = 24 }; // Linux 5.18
+    bool even_locked = below(4) == 0 && madvise(self->window.base, 0, DONTNEED_LOCKED) == 0;
+    struct range range = advise(random_area(), is_mapped, even_locked ? DONTNEED_LOCKED : MADV_DONTNEED);
     for (size_t i = 0; i < range.count; i++) {
         const struct page *page = page_at(range, i);
         if (!is_shared(page)) set_content(range, i, initial_content(page->kind, range.first + i));
@@ -630,7 +661,8 @@ static void do_dont_fork(void) {
 }
 
 static void do_hint(void) {
-    static const int hints[] = {MADV_NORMAL, MADV_RANDOM, MADV_SEQUENTIAL, MADV_WILLNEED, MADV_COLD, MADV_DONTDUMP};
+    static const int hints[] = {MADV_NORMAL, MADV_RANDOM,   MADV_SEQUENTIAL, MADV_WILLNEED,
+                                MADV_COLD,   MADV_DONTDUMP, MADV_PAGEOUT};
     split_pieces(advise(&self->window, is_mapped, hints[below(COUNT(hints))]));
 }
 
@@ -639,8 +671,7 @@ static void do_install_guards(void) {
     enum { GUARD_INSTALL = 102, GUARD_REMOVE };
     struct range range = random_run(&self->window, is_private_writable);
     if (range.count == 0 || madvise(start_of(range), 0, GUARD_INSTALL) != 0) return;
-    // Always through the C library: the kernel reports no event for it.
-    REQUIRE((madvise)(start_of(range), bytes_of(range), GUARD_INSTALL) == 0);
+    REQUIRE(madvise(start_of(range), bytes_of(range), GUARD_INSTALL) == 0);
     // A scan that ends at the guards must not run over them.
     size_t before = smaller(range.first, RANGE_PAGES_MAX);
     check((struct range){range.area, range.first - before, before});
@@ -651,6 +682,29 @@ static void do_install_guards(void) {
     REQUIRE(madvise(start_of(range), bytes_of(range), GUARD_REMOVE) == 0);
     note(range);
     use_new(range);
+}
+
+// These may move or copy physical pages. Each may be refused, and none may change what a page reads as.
+static void do_move_frames(void) {
+    enum { COLLAPSE = 25, MOVE_OWN = 2, DEFAULT_POLICY = 0 };
+    struct range range = random_run(&self->window, is_private_writable);
+    char *start = start_of(range);
+    size_t bytes = bytes_of(range);
+    unsigned long first_node = 1;
+    int node = 0, status = 0;
+    if (range.count == 0) return;
+    switch (below(7)) {
+        case 0: DIRECTLY(madvise, start, bytes, COLLAPSE); break;
+        case 1: DIRECTLY(madvise, start, bytes, MADV_POPULATE_READ); break;
+        case 2: DIRECTLY(madvise, start, bytes, MADV_POPULATE_WRITE); break;
+        case 3: DIRECTLY(mbind, start, bytes, DEFAULT_POLICY, NULL, 0, MOVE_OWN); break;
+        case 4: DIRECTLY(move_pages, 0, 1, &start, &node, &status, MOVE_OWN); break;
+        case 5: DIRECTLY(migrate_pages, 0, 2, &first_node, &first_node); break;
+        default: DIRECTLY(mlock, start, bytes), DIRECTLY(munlock, start, bytes);
+    }
+    split_pieces(range);
+    note(range);
+    check(range);
 }
 
 // ---- Robust mutexes
@@ -872,6 +926,29 @@ static void do_splice(void) {
     note(range);
 }
 
+// Eviction by copying cannot tell that process_vm_writev has pinned a page.
+static bool evicts_by_copying(void) {
+    struct utsname system;
+    const char *pager = getenv("RUM_PAGER");
+    REQUIRE(uname(&system) == 0);
+    return strverscmp(system.release, "6.8") < 0 || (pager != NULL && strcmp(pager, "copy") == 0);
+}
+
+static void do_copy_by_kernel(void) {
+    struct range from = random_run(&self->window, is_private_writable);
+    struct range to = random_run(&self->window, is_private_writable);
+    from.count = to.count = smaller(from.count, to.count);
+    bool reads = below(2) == 0 || evicts_by_copying();
+    if (to.count == 0 || (to.first < from.first + from.count && from.first < to.first + to.count)) return;
+    struct iovec source = {start_of(from), bytes_of(from)}, target = {start_of(to), bytes_of(to)};
+    long copied = reads ? DIRECTLY(process_vm_readv, getpid(), &target, 1, &source, 1, 0)
+                        : DIRECTLY(process_vm_writev, getpid(), &source, 1, &target, 1, 0);
+    REQUIRE(copied == (long)bytes_of(to));
+    for (size_t i = 0; i < to.count; i++) set_content(to, i, page_at(from, i)->content);
+    note(to);
+    check(to);
+}
+
 static int temporary_file(size_t bytes) {
     const char *directory = getenv("TMPDIR");
     char path[PAGE];
@@ -906,6 +983,7 @@ static const struct operation {
     {"mmap shared file", do_map_shared_file, 2},
     {"mmap PROT_NONE", do_reserve, 2},
     {"mmap anywhere", do_map_anywhere, 3},
+    {"shmat SHM_REMAP", do_attach_segment, 2},
     {"munmap", do_unmap, 2},
     {"mprotect commit", do_commit, 5},
     {"mprotect", do_protect, 4},
@@ -920,6 +998,7 @@ static const struct operation {
     {"MADV_DONTFORK/DOFORK", do_dont_fork, 2},
     {"madvise hint", do_hint, 2},
     {"MADV_GUARD_INSTALL", do_install_guards, 2},
+    {"move frames", do_move_frames, 2},
     {"robust mutexes", do_abandon_mutexes, 1},
     {"malloc", do_malloc, 5},
     {"calloc", do_calloc, 2},
@@ -930,6 +1009,7 @@ static const struct operation {
     {"write and read", do_buffered_io, 3},
     {"O_DIRECT", do_direct_io, 3},
     {"vmsplice", do_splice, 2},
+    {"process_vm_readv/writev", do_copy_by_kernel, 2},
 };
 
 static void run_operation(void) {

@@ -170,13 +170,6 @@ static void starts_a_static_program_under_a_filter(void)
     spawn("/sbin/ldconfig", "--version", environ);
 }
 
-static void forks_directly(void)
-{
-    heap();
-    if (DIRECTLY(fork, 0) == 0) DIRECTLY(exit_group, 0);
-    CHECK(wait(NULL) > 0, "the child");
-}
-
 /* Only the header of one, which the kernel refuses. */
 static void starts_a_32_bit_program(void)
 {
@@ -194,7 +187,6 @@ static const struct test tests[] = {
     {"changes_a_private_file", changes_a_private_file},
     {"asks_for_huge_pages", asks_for_huge_pages},
     {"starts_a_32_bit_program", starts_a_32_bit_program},
-    {"forks_directly", forks_directly},
     {"has_many_stacks", has_many_stacks},
     {"becomes_a_daemon", becomes_a_daemon},
     {"changes_its_effective_user", changes_its_effective_user},

@@ -61,6 +61,26 @@ public sealed class ChangeQueueTests : IDisposable
         Assert.Empty(Used());
     }
 
+    // The first two changes bring a remote page into a range that had none.
+    [Theory]
+    [InlineData(false, Pages + 1), InlineData(false, null)]
+    [InlineData(true, Pages + 1), InlineData(true, 2 * Pages + 1)]
+    public void The_marker_tells_whether_a_call_has_taken_a_page_that_was_moved_into_its_range(bool moves, int? marked)
+    {
+        var markers = new Markers(marked) { IsChanging = true };
+        var (queue, recent) = (new ChangeQueue(_table, Apply, markers), new RecentMoves());
+        _table[1] = default(PageEntry).At(PagePlace.Remote).WithSlot(PageEntry.Home);
+        MappingChange[] call = moves ? [Remap(Pages, 2 * Pages), Unmap(Pages)] : [Unmap(Pages)];
+        foreach (MappingChange change in (MappingChange[])[Remap(0, Pages), Unmap(0), .. call])
+            queue.Add(change, recent.Add(change));
+        queue.Apply();
+        Assert.False(queue.IsEmpty);
+        markers.IsChanging = false;
+        queue.Apply();
+        Assert.True(queue.IsEmpty);
+        Assert.Equal(marked is { } page ? [page] : [], Used());
+    }
+
     public void Dispose()
     {
         _table.Dispose();
@@ -89,5 +109,14 @@ public sealed class ChangeQueueTests : IDisposable
             _table.Move(change.First, change.To, change.Count);
         else
             _table.Clear(change.First, change.End);
+    }
+
+    private sealed class Markers(int? marked) : IPageMarkers
+    {
+        internal bool IsChanging { get; set; }
+
+        public bool HasUnreadChange() => IsChanging;
+
+        public ulong MarkedFrom(long page) => marked - page is >= 0 and < 64 and long bit ? 1UL << (int)bit : 0;
     }
 }

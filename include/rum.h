@@ -264,8 +264,7 @@ int rum_unpin(const void *pointer, size_t length);
 
 /*
  * Makes a range zeros: whole pages are dropped here and at the silos and travel nowhere. madvise(MADV_DONTNEED) does
- * the same in programs that are linked with this library; those that load it later call this. ReadOnly where the
- * segment is open read-only.
+ * the same. ReadOnly where the segment is open read-only.
  */
 int rum_discard(void *pointer, size_t length);
 

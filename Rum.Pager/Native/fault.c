@@ -26,6 +26,7 @@
 #include <ucontext.h>
 #include <unistd.h>
 
+#include "advice.h"
 #include "fault.h"
 #include "shared.h"
 
@@ -126,6 +127,7 @@ static int change_region(uintptr_t start, uint64_t bytes, int add)
     size_t count = region_count, at = 0;
     while (at < count && regions[at].start < start) at++;
     if (add && !cover_regions()) return 0;
+    if (add) rum_advice_redirect();
     atomic_fetch_add(&region_version, 1);
     if (add) {
         memmove(&regions[at + 1], &regions[at], (count - at) * sizeof *regions);

@@ -12,8 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "../../include/rum.h"
@@ -370,24 +368,6 @@ FORWARD(unpin, (const void *pointer, size_t length), (pointer, length))
 FORWARD(discard, (void *pointer, size_t length), (pointer, length))
 FORWARD(flush, (const void *pointer, size_t length), (pointer, length))
 FORWARD(flush_cache, (void), ())
-
-/*
- * Programs that are linked with this library call this one. Of remote memory the kernel would drop only the pages that
- * are here; the others would keep their old bytes.
- */
-EXPORT int madvise(void *address, size_t length, int advice)
-{
-    size_t page = 4096, whole = (length + page - 1) & -page;
-    if (advice == MADV_DONTNEED && length > 0 && (uintptr_t)address % page == 0 && rum_is_remote((uintptr_t)address)) {
-        int error = rum_discard(address, whole);
-        if (error == RUM_ERROR_BAD_POINTER) error = rum_discard(address, length); /* a segment may end inside a page */
-        /* As of a file that is mapped: what others wrote stays. */
-        if (error == 0 || error == RUM_ERROR_READ_ONLY) return 0;
-    }
-    /* UFFDIO_MOVE can hang or crash the kernel on a huge page. Without this advice, MADV_COLLAPSE is refused too. */
-    if (advice == MADV_HUGEPAGE && rum_is_remote((uintptr_t)address)) advice = MADV_NOHUGEPAGE;
-    return (int)syscall(SYS_madvise, address, length, advice);
-}
 
 /* The statistics in local memory, to be freed; NULL where there are none. */
 static char *statistics(int json)

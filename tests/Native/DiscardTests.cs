@@ -13,4 +13,16 @@ public sealed class DiscardTests(NativePrograms programs)
         (int code, string output) = programs.RunTest("discard", test, ("RUM_FAULT", fault));
         Assert.True(code == 0 && output.Contains($"ok {test}"), output);
     }
+
+    [Theory, InlineData(""), InlineData("librum-preload.so")]
+    public void So_does_madvise_in_a_program_that_loads_the_library_later(string preload) =>
+        Assert.Equal(
+            (0, "ok discards\n"),
+            programs.Run(
+                [("RUM_MACHINES", programs.Machines), ("RUM_CACHE", "8M"), ("RUM_START_TIMEOUT", "60s")],
+                ["/usr/bin/env", $"LD_PRELOAD={preload}"],
+                "loader.dynamic",
+                "discards"
+            )
+        );
 }

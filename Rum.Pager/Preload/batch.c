@@ -77,12 +77,24 @@ static long move_unshared(const struct batch_tools *tools, uint32_t page, uint32
     return move(tools, page, count);
 }
 
+/* An unregistered hole reads as zeros. A page of zeros may count as one, because its own place now reads the same. */
+static int has_data(const struct batch_tools *tools, char *place)
+{
+    size_t zeros = 0;
+    if (faults_unregister(tools->faults, (uintptr_t)place, PAGE) != 0) return 0;
+    while (zeros < PAGE && place[zeros] == 0) zeros++;
+    if (zeros == PAGE) KERNEL(madvise, place, PAGE, MADV_DONTNEED);
+    faults_register(tools->faults, (uintptr_t)place, PAGE, 0);
+    return zeros < PAGE;
+}
+
 /* Some kernels move pages and still report an error. systemd's usual filter does not permit mincore. */
 static int has_arrived(const struct batch_tools *tools, uint32_t page)
 {
     unsigned char byte = 0;
     char *place = place_of(tools, page);
-    if (tools->filtered && tools->memory >= 0) return KERNEL(pread64, tools->memory, &byte, 1, place) == 1;
+    if (tools->filtered)
+        return tools->memory >= 0 ? KERNEL(pread64, tools->memory, &byte, 1, place) == 1 : has_data(tools, place);
     KERNEL(mincore, place, PAGE, &byte);
     return byte & 1;
 }

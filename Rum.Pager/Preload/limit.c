@@ -25,6 +25,17 @@ static uint64_t lower(uint64_t limit, const char *root, const char *group, const
     return limit;
 }
 
+/* In v1, the topmost cgroup that a container sees also knows the limits above it. */
+static uint64_t lower_to_hidden(uint64_t limit, char *buffer)
+{
+    static const char label[] = "\nhierarchical_memory_limit ";
+    const char *text = strstr(text_read("/sys/fs/cgroup/memory/memory.stat", buffer, LIST_BYTES), label);
+    if (text == NULL) return limit;
+    text += strlen(label);
+    uint64_t bytes = text_take_number(&text);
+    return bytes < limit ? bytes : limit;
+}
+
 static uint64_t find_limit(int with_soft)
 {
     char list[LIST_BYTES];
@@ -32,8 +43,10 @@ static uint64_t find_limit(int with_soft)
     uint64_t limit = KERNEL(sysinfo, &machine) == 0 ? machine.totalram * machine.mem_unit : UINT64_MAX;
     if (with_soft && settings.memory != 0 && settings.memory < limit) limit = settings.memory;
     const char *group = strstr(text_read("/proc/self/cgroup", list, sizeof list), ":memory:");
-    if (group != NULL)
-        return lower(limit, "/sys/fs/cgroup/memory", group + strlen(":memory:"), "/memory.limit_in_bytes");
+    if (group != NULL) {
+        limit = lower(limit, "/sys/fs/cgroup/memory", group + strlen(":memory:"), "/memory.limit_in_bytes");
+        return lower_to_hidden(limit, list);
+    }
     group = strstr(list, "0::");
     if (group == NULL) return limit;
     group += strlen("0::");

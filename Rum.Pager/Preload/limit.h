@@ -6,7 +6,7 @@
 /* The smallest of the machine's memory, the limits of this process's cgroups, and RUM_RUN_MEMORY. */
 uint64_t limit_bytes(void);
 
-/* The same without memory.high and RUM_RUN_MEMORY. Runtimes size their heaps by this. */
+/* The same without memory.high and RUM_RUN_MEMORY. Runtimes choose their defaults by this. */
 uint64_t limit_hard_bytes(void);
 
 #endif

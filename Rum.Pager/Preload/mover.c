@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "batch.h"
@@ -27,7 +28,7 @@ enum { STOPPED, STARTING, RUNNING };
 
 static _Atomic uint32_t state, io;
 static struct batch_tools tools;
-static int pager, process, process_stat, inherits_remote;
+static int pager, process, process_stat, errors, inherits_remote;
 static long thread;
 static const char *failure;
 static struct reply reply;
@@ -96,6 +97,12 @@ static uint64_t copy_smaps(int smaps)
     return 0;
 }
 
+static int is_pipe(int file)
+{
+    struct stat status = {0};
+    return KERNEL(newfstatat, file, "", &status, AT_EMPTY_PATH) == 0 && S_ISFIFO(status.st_mode);
+}
+
 static const char *join(void)
 {
     int has_stderr = close_inherited();
@@ -130,15 +137,23 @@ static const char *join(void)
     if (inherits_remote) tools.control->bytes = copy_smaps(files[FILE_SMAPS]);
     int count = has_stderr ? FILES : FILE_STDERR;
     const char *why = introduce(files, count, flags);
+    errors = has_stderr && tools.filtered && !is_pipe(STDERR_FILENO) ? (int)KERNEL(dup, STDERR_FILENO) : -1;
     for (int i = FILE_CONTROL; i < count; i++) KERNEL(close, files[i]);
     return why;
 }
 
-static void say(const char *what, const char *why)
+/*
+ * systemd's usual filter kills a process for pidfd_getfd. Under a filter, the mover therefore keeps the stderr that the
+ * process had when it joined, unless that is a pipe, whose reader waits for its end.
+ */
+static void say(const char *what, const char *why, int is_fatal)
 {
-    int errors = (int)KERNEL(pidfd_getfd, process, STDERR_FILENO, 0);
-    report(errors, what, why);
-    KERNEL(close, errors);
+    int file = errors >= 0 ? errors
+        : tools.filtered   ? (int)KERNEL(open, "/proc/self/fd/2", O_WRONLY | O_APPEND | O_NONBLOCK | O_NOCTTY)
+                           : -1;
+    if (file < 0 && (is_fatal || !tools.filtered)) file = (int)KERNEL(pidfd_getfd, process, STDERR_FILENO, 0);
+    report(file, what, why);
+    if (file != errors) KERNEL(close, file);
 }
 
 /* Returns 0 if the pager is gone, and 1 if the process leaves it. */
@@ -161,7 +176,7 @@ static int serve(struct control *control)
         if (control->bell == bell && !turns_await(pager, &control->bell, bell, pause_ms)) return 0;
         control->mover_sleeps = 0;
         int is_idle = control->bell == bell;
-        if ((is_idle || ++wakes % WAKES_PER_CHECK == 0) && witness_saw_fork()) say(WITNESS_WHAT, WITNESS_WHY);
+        if ((is_idle || ++wakes % WAKES_PER_CHECK == 0) && witness_saw_fork()) say(WITNESS_WHAT, WITNESS_WHY, 0);
         if (!is_idle) continue;
         last_thread_exit_if_alone(process_stat);
         pause_ms = pause_ms < SECOND_MS / 2 ? 2 * pause_ms : SECOND_MS;
@@ -181,11 +196,11 @@ static void lose_pager(struct control *control)
 {
     if (!control->evicted) {
         KERNEL(close, tools.faults);
-        say("the program falls back to local memory: ", "its pager (rum-pager) was killed");
+        say("the program falls back to local memory: ", "its pager (rum-pager) was killed", 0);
         return;
     }
     kill_soon();
-    say("killing the program: ", "its pager (rum-pager) was killed, so its remote memory is lost");
+    say("killing the program: ", "its pager (rum-pager) was killed, so its remote memory is lost", 1);
     KERNEL(pidfd_send_signal, process, SIGKILL, NULL, 0);
     KERNEL(exit_group, 128 + SIGKILL);
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -22,6 +23,9 @@
 
 /* Collectors have tables in proportion to the limit, and a program that leaks should still fail. */
 enum { HEAP_FACTOR = 16, HEAP_MIB_MIN = 8 << 10, HEAP_MIB_MAX = 4 << 20, TEXT_BYTES_MAX = 1 << 20, EXIT_USAGE = 2 };
+
+/* A collector that is tuned for less would do little else. */
+enum { TUNED_MIB_MIN = 256 };
 
 static int enabled;
 
@@ -61,10 +65,11 @@ int runtimes_measure(struct heap_sizes *sizes)
     if (faults < 0) return 0;
     close(faults);
     sizes->machine = (size_t)sysconf(_SC_PHYS_PAGES) * PAGE >> 20;
-    sizes->local = limit_hard_bytes() >> 20;
-    size_t heap = HEAP_FACTOR * sizes->local;
+    sizes->seen = limit_hard_bytes() >> 20;
+    sizes->local = MAX(limit_bytes() >> 20, MIN(sizes->seen, TUNED_MIB_MIN));
+    size_t heap = HEAP_FACTOR * sizes->seen;
     sizes->heap = heap < HEAP_MIB_MIN ? HEAP_MIB_MIN : heap > HEAP_MIB_MAX ? HEAP_MIB_MAX : heap;
-    return sizes->heap > sizes->local;
+    return sizes->heap > sizes->seen;
 }
 
 void runtimes_begin(void)
@@ -72,8 +77,10 @@ void runtimes_begin(void)
     runtimes_forget_dotnet();
     const char *value = getenv("RUM_RUN_HEAP_SIZING");
     enabled = value == NULL || *value == 0 || strcasecmp(value, "on") == 0;
-    if (enabled) runtimes_size_node();
-    else if (strcasecmp(value, "off") != 0) {
+    if (enabled) {
+        runtimes_size_node();
+        runtimes_size_dask();
+    } else if (strcasecmp(value, "off") != 0) {
         report_invalid("RUM_RUN_HEAP_SIZING", value, "on or off");
         _exit(EXIT_USAGE);
     }

@@ -14,7 +14,8 @@ enum { JNI_1_2 = 0x10002 };
 /* In MiB. */
 struct heap_sizes {
     size_t machine;
-    size_t local; /* the machine's memory or the cgroup's limit, whichever is less */
+    size_t seen;  /* by the runtime: the machine's memory or the cgroup's hard limit, whichever is less */
+    size_t local; /* what the pager keeps to, which may be less still */
     size_t heap;  /* the new limit */
 };
 
@@ -44,5 +45,6 @@ void runtimes_watch_java(void *machine, void *jni, size_t limit_mib, size_t youn
 void runtimes_forget_dotnet(void);
 
 void runtimes_size_node(void);
+void runtimes_size_dask(void);
 
 #endif

@@ -13,8 +13,11 @@
 
 #include "runtimes.h"
 
-/* References double in size above 32 GiB. G1 divides its heap into about REGIONS parts. */
-enum { COMPRESSED_MIB = 30 << 10, YOUNG_MIB = 256, REGIONS = 2048, REGION_MIB_MAX = 32, ADDED_MAX = 8 };
+/* References double in size above 32 GiB, and class-data archives then no longer fit. */
+enum { COMPRESSED_MIB = 30 << 10, SMALL_HEAP_MIB = 126 };
+
+/* G1 divides its heap into about REGIONS parts. */
+enum { YOUNG_MIB = 256, REGIONS = 2048, REGION_MIB_MAX = 32, ADDED_MAX = 8 };
 
 /* JavaVMOption and JavaVMInitArgs of jni.h. The launcher has expanded argument files and JDK_JAVA_OPTIONS. */
 struct option {
@@ -103,6 +106,12 @@ static int keeps_defaults(const char *user)
                        "+AlwaysPreTouch", "+DisableExplicitGC", "+ExplicitGCInvokes", "AllocateHeapAt", "-Xshare:dump");
 }
 
+/* The JVM's default limit for the heap, and so for direct buffers. It takes half of a small machine. */
+static size_t default_mib(const struct heap_sizes *sizes)
+{
+    return MIN(MAX(sizes->seen / 4, MIN(sizes->seen / 2, SMALL_HEAP_MIB)), COMPRESSED_MIB);
+}
+
 static size_t usual_mib(const struct heap_sizes *sizes) { return MIN(sizes->local / 4, COMPRESSED_MIB); }
 
 /* A heap that starts large would otherwise spread short-lived objects over most of it. */
@@ -115,7 +124,9 @@ static size_t young_mib(const struct heap_sizes *sizes)
 static void choose_options(FILE *to, const char *user, const struct heap_sizes *sizes)
 {
     size_t usual = usual_mib(sizes), region = MAX(1, MIN(sizes->local / 4 / REGIONS, REGION_MIB_MAX));
-    fprintf(to, "-Xmx%zum", sizes->local < COMPRESSED_MIB ? MIN(sizes->heap, COMPRESSED_MIB) : sizes->heap);
+    fprintf(to, "-Xmx%zum", MIN(sizes->heap, COMPRESSED_MIB));
+    /* Only this limit makes the JVM free the direct buffers that a program has dropped. */
+    if (!MENTIONS(user, "MaxDirectMemorySize")) fprintf(to, " -XX:MaxDirectMemorySize=%zum", default_mib(sizes));
     fprintf(to, " -Xms%zum", usual);
     if (!MENTIONS(user, "NewRatio", "NewSizePercent")) fprintf(to, " -XX:MaxNewSize=%zum", young_mib(sizes));
     if (!MENTIONS(user, "G1HeapRegionSize")) fprintf(to, " -XX:G1HeapRegionSize=%zum", region);

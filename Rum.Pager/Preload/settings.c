@@ -102,6 +102,8 @@ static int copy_environment(char **environment, const char *path)
     *copy++ = name_job(environment);
     for (char **variable = environment; *variable != NULL; variable++) {
         if (starts_with(*variable, "LD_PRELOAD=") || starts_with(*variable, JOB_PREFIX)) continue;
+        /* The pager is compiled .NET, and these are meant for the job's programs. */
+        if (starts_with(*variable, "DOTNET_") || starts_with(*variable, "COMPlus_")) continue;
         *copy++ = text;
         text = copy_variable(text, *variable) + 1;
     }

@@ -176,6 +176,20 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
     }
 
     [Fact]
+    public void The_filter_of_systemd_does_not_kill_an_undumpable_process()
+    {
+        Assert.SkipWhen(Environment.OSVersion.Version < new Version(6, 8), "this kernel cannot move pages");
+        Passes("forks_undumpable_under_a_filter", [("RUM_CACHE", "16M")]);
+    }
+
+    [Fact]
+    public void Nor_does_it_kill_one_that_fits_and_loses_its_pager() => Passes("outlives_its_pager_under_a_filter", []);
+
+    [Fact]
+    public void The_pager_ignores_variables_for_the_dotnet_programs_of_its_job() =>
+        Passes("waits_for_a_mutex_with_priority_inheritance", [TinyCache, ("DOTNET_GCLargePages", "1")]);
+
+    [Fact]
     public void The_cache_makes_room_for_a_shared_buffer()
     {
         using var group = new LimitedGroup(128 << 20);

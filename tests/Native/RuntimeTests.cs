@@ -47,6 +47,45 @@ public sealed class RuntimeTests(RuntimeWorkloads workloads) : IClassFixture<Run
         await IsAsWithoutRumAsync("java", "image/bin/java Records");
     }
 
+    [Theory, InlineData(200), InlineData(LocalMib), InlineData(1000)]
+    public async Task Java_keeps_its_limit_on_direct_buffers(int mib) =>
+        Assert.InRange(
+            await JavaFlagAsync(mib, "MaxDirectMemorySize") - await JavaFlagAsync(mib, "MaxHeapSize", "LD_PRELOAD="),
+            -2 << 20,
+            2 << 20
+        );
+
+    [Fact]
+    public async Task A_collector_is_tuned_for_the_memory_that_the_job_is_given() =>
+        Assert.Equal(100 << 20, await JavaFlagAsync(1000, "InitialHeapSize", "RUM_RUN_MEMORY=400M"));
+
+    [Fact]
+    public async Task A_limit_above_the_cgroup_namespace_counts()
+    {
+        Assert.SkipUnless(Directory.Exists("/sys/fs/cgroup/memory"), "only cgroup v1 shows such a limit");
+        const string script = """
+            export root=/sys/fs/cgroup/memory
+            own=$root$(sed -n 's/.*:memory://p' /proc/self/cgroup)
+            [ -d $own ] || own=$root/${own##*/}
+            mkdir $own/inner
+            (echo 0 > $own/inner/cgroup.procs
+            exec unshare -Cm sh -c 'umount $root; mount -t cgroup -o memory none $root; exec dotnet Records.dll')
+            until rmdir $own/inner 2> /dev/null; do sleep 0.1; done
+            """;
+        Assert.InRange(int.Parse(await workloads.RunAsync("dotnet", LocalMib, script)), 8000, 8500);
+    }
+
+    [Theory, InlineData("", "False"), InlineData("DASK_DISTRIBUTED__WORKER__MEMORY__PAUSE=0.5", "0.5")]
+    public async Task Dask_is_told_not_to_pause_unless_the_user_has_chosen(string setting, string expected)
+    {
+        Needs.Program("python3");
+        const string program = "import os; print(os.environ['DASK_DISTRIBUTED__WORKER__MEMORY__PAUSE'])";
+        Assert.Equal(
+            expected,
+            (await workloads.RunAsync("node", LocalMib, $"{setting} python3 -c \"{program}\"")).Trim()
+        );
+    }
+
     [Theory, InlineData("--no-heap-sizing"), InlineData("--no-children")]
     public Task An_option_keeps_the_defaults(string option) =>
         IsAsWithoutRumAsync("dotnet", "dotnet Records.dll", option);
@@ -71,6 +110,15 @@ public sealed class RuntimeTests(RuntimeWorkloads workloads) : IClassFixture<Run
     [Trait("kind", "long")]
     public async Task Garbage_is_collected_before_it_would_be_paged(string runtime, int mib, string command) =>
         Assert.Matches(@"evictions +0\b", await workloads.RunAsync(runtime, mib, $"exec {command}", "--stats"));
+
+    private async Task<long> JavaFlagAsync(int mib, string flag, string setting = "") =>
+        long.Parse(
+            await workloads.RunAsync(
+                "java",
+                mib,
+                $"{setting} java -XX:+PrintFlagsFinal -version 2>&1 | awk '$2 == \"{flag}\" {{ print $4 }}'"
+            )
+        );
 
     private async Task IsAsWithoutRumAsync(string runtime, string script, params string[] options) =>
         Assert.Equal(

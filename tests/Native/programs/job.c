@@ -5,6 +5,8 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <pthread.h>
 #include <sched.h>
 #include <sys/mman.h>
@@ -285,6 +287,50 @@ static void loses_its_pager(void)
     for (;;) verify(memory, LARGE / 4, 1);
 }
 
+/* systemd's usual filter kills a process for these calls. A child then joins the pager under it. */
+static void run_filtered(void (*test)(void))
+{
+    struct sock_filter rules[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_mincore, 1, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_pidfd_getfd, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    struct sock_fprog filter = {sizeof rules / sizeof *rules, rules};
+    int status = -1;
+    CHECK(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0, "prctl");
+    CHECK(DIRECTLY(prctl, PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0, "the filter");
+    if (fork() == 0) {
+        test();
+        _exit(0);
+    }
+    CHECK(wait(&status) > 0 && status == 0, "the child's status is %#x", status);
+}
+
+/* Its child may not open its own memory file, and has shared pages, which the kernel refuses to move at first. */
+static void fork_undumpable(void)
+{
+    int status = -1;
+    char *memory = filled(LARGE / 4, 1);
+    CHECK(prctl(PR_SET_DUMPABLE, 0) == 0, "prctl");
+    pid_t child = fork();
+    verify(memory, LARGE / 4, 1);
+    if (child != 0) CHECK(wait(&status) > 0 && status == 0, "the child's status is %#x", status);
+}
+
+static void outlive_the_pager(void)
+{
+    int errors[2];
+    char said[200] = "";
+    CHECK(pipe(errors) == 0 && dup2(errors[1], STDERR_FILENO) >= 0 && kill(own_pager(), SIGKILL) == 0, "kill");
+    CHECK(read(errors[0], said, sizeof said - 1) > 0 && strstr(said, "falls back") != NULL, "%s", said);
+}
+
+static void forks_undumpable_under_a_filter(void) { run_filtered(fork_undumpable); }
+
+static void outlives_its_pager_under_a_filter(void) { run_filtered(outlive_the_pager); }
+
 static void loads_static_arrays(void) { CHECK(dlopen(getenv("ARRAYS"), RTLD_NOW) != NULL, "%s", dlerror()); }
 
 static void loads_static_arrays_while_paging(void)
@@ -400,6 +446,8 @@ static const struct test tests[] = {
     {"leaves_its_memory_to_a_child", leaves_its_memory_to_a_child},
     {"ends_with_its_last_thread", ends_with_its_last_thread},
     {"reads_its_page_map", reads_its_page_map},
+    {"forks_undumpable_under_a_filter", forks_undumpable_under_a_filter},
+    {"outlives_its_pager_under_a_filter", outlives_its_pager_under_a_filter},
     {"ends_only_its_thread", ends_only_its_thread},
     {"changes_its_user", changes_its_user},
     {"adopts_orphans_and_finds_no_child", adopts_orphans_and_finds_no_child},

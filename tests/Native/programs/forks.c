@@ -66,7 +66,7 @@ static void through_the_library(void)
 static void survive(int signal)
 {
     (void)signal;
-    _exit(read_memory(NULL));
+    _exit(RIGHT);
 }
 
 static void by_inline_assembly(void)

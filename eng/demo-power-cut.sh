@@ -34,7 +34,7 @@ start_all() {
         kill -0 "${pids[@]}" || { cat silo-?.log >&2; exit 1; }
         sleep 0.2
     done
-    RUM_KEY_FILE=shop.key "$OUT/bin/rum-kvs" --port "$kvs_port" --memory 64M --commit each > kvs.log 2>&1 &
+    RUM_KEY_FILE=shop.key "$OUT/bin/rum-kvs" --port "$kvs_port" --memory 64M > kvs.log 2>&1 &
     pids+=($!)
     RUM_KEY_FILE=shop.key "$OUT/bin/rum-s3" --port "$s3_port" > s3.log 2>&1 &
     pids+=($!)

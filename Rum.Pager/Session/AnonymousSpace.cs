@@ -12,8 +12,6 @@ namespace Rum.Pager.Session;
 /// </summary>
 internal sealed class AnonymousSpace : IHeapSpace
 {
-    private const long FirstBytes = 4L << 20;
-
     // The heap counts the pages of a run in 32 bits.
     private const long ReservedMin = 1L << 40,
         ReservedMax = Layout.MaxSegmentSize - Layout.ExtentSize,
@@ -26,23 +24,19 @@ internal sealed class AnonymousSpace : IHeapSpace
     private readonly Paging.Pager _pager;
     private readonly byte _copies;
 
-    // None while the cluster has had no capacity for it.
+    // None before the first allocation.
     private SegmentHandle _handle;
     private long _bytes;
 
     /// <summary>
-    /// Creates the segment and maps it. A program that only reads named data needs none, so a lack of capacity is
-    /// left to its first allocation. Throws <see cref="CallException"/>.
+    /// Reserves the addresses. The first allocation creates the segment, so a program that only uses named data needs
+    /// no capacity, and has nothing to lose with a silo. Throws <see cref="CallException"/>.
     /// </summary>
     public AnonymousSpace(ICouncilSession council, Paging.Pager pager, byte copies)
     {
         (_council, _pager, _copies) = (council, pager, copies);
         ReservedBytes = ReservationFor(council.View.Members.Sum(static member => member.Capacity));
-        Result result = Create(FirstBytes);
-        if (result.Error is not (RumError.None or RumError.OutOfMemory or RumError.ShardLost))
-            throw new CallException(result.Error, result.Message);
-        _bytes = result.Error == RumError.None ? FirstBytes : 0;
-        var region = new RegionOptions(_handle, ReservedBytes, _bytes, ReadOnly: false, Fresh: true);
+        var region = new RegionOptions(default, ReservedBytes, 0, ReadOnly: false, Fresh: true);
         RumError error = pager.Map(region, out nint address);
         if (error != RumError.None && ReservedBytes > ReservedMin)
             error = pager.Map(region with { ReservedBytes = ReservedBytes = ReservedMin }, out address);

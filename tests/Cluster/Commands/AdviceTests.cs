@@ -93,8 +93,9 @@ public sealed class AdviceTests : IDisposable
         (await cluster.RumAsync("silo", "resize", silo.Name, "0")).Succeeded();
         await RunAsync(cluster, Advice.LiftLimit(silo.Name, silo.Id));
         Assert.Equal(silo.CapacityBytes, (await LastAsync()).OfferedBytes);
-        await FollowAsync(cluster, Advice.RequireKeys);
-        Assert.DoesNotContain(Advice.RequireKeys, await RunAsync(cluster, Advice.Status));
+        await RunAsync(cluster, Advice.RequireKeys);
+        await Eventually.Async(async () => (await LastAsync()).Security == "require", "keys are required");
+        await RunAsync(cluster, Advice.Status);
 
         await Holder.RunAsync(cluster, $"create pinned 1 1 {cluster.Address(2)}");
         await RunAsync(cluster, Advice.DrainNow(silo.Name, silo.Id));

@@ -43,8 +43,7 @@ public sealed class SparseCapacityTests : IDisposable
         Assert.Equal(1, await WriteFileAsync(1));
         using RemoteCouncil council = _cluster.Council();
         Assert.Equal("", (await AllocateAsync(council, 52)).Message);
-        // The writer's own heap takes 4 MiB more.
-        Assert.InRange(await WriteFileAsync(64), 7, 8);
+        Assert.InRange(await WriteFileAsync(64), 11, 12);
     }
 
     private static async Task<Result> AllocateAsync(RemoteCouncil council, long mebibytes)

@@ -35,14 +35,6 @@ public sealed class LeaseTable
         Store(session, new SessionLife(SessionPhase.Active, old.Counter + 1, leaseNs, GraceNs: 0, seenNs));
     }
 
-    /// <summary>Renews every lease, as for a leader that knows of no renewal.</summary>
-    [Obsolete("A new leader has a new table: Grant each session its lease.")]
-    public void GrantAllFull(long nowNs)
-    {
-        foreach (SessionId session in _leases.Keys.ToArray())
-            Renew(session, nowNs);
-    }
-
     /// <summary>Renews a lease and returns its counter; 0 when the session has none.</summary>
     public ulong Renew(SessionId session, long nowNs)
     {

@@ -14,7 +14,4 @@ public static unsafe class Crc32C
 
     /// <summary>Advances a raw CRC over eight bytes.</summary>
     public static uint Update(uint crc, ulong word) => BitOperations.Crc32C(crc, word);
-
-    /// <summary>The same as <see cref="Update(uint, byte*, int)"/>, which works on every processor.</summary>
-    public static uint UpdateSoftware(uint crc, byte* data, int length) => Update(crc, data, length);
 }

@@ -29,12 +29,6 @@ public sealed class PageServerThread : IDisposable
     /// </summary>
     public const long YieldsWithinNs = 20_000_000;
 
-    /// <summary>
-    /// A yield takes at least so many nanoseconds if it lets somebody run who may be waiting for this server. Every
-    /// idle poll is then followed by one.
-    /// </summary>
-    public const long YieldTakenNs = CpuYields.TakenNsMin;
-
     /// <summary>The shortest time without spinning after that, nanoseconds.</summary>
     public const long HoldOffNsMin = 2_000_000;
 

@@ -28,11 +28,8 @@ public sealed partial class Restorer
     private readonly TenantImport _tenants;
     private readonly List<LostExtent> _lost = [];
 
-    /// <summary>Restores a set of files. <paramref name="notice"/> gets warnings and progress messages.</summary>
-    public Restorer(SnapshotSet set, ICouncil council, Action<string> notice)
-        : this(new FileRestoreSource(set.Catalog, set.Candidates, notice), council, notice) { }
-
-    internal Restorer(IRestoreSource source, ICouncil council, Action<string> notice)
+    /// <summary><paramref name="notice"/> gets warnings and progress messages.</summary>
+    public Restorer(IRestoreSource source, ICouncil council, Action<string> notice)
     {
         (_source, _council, _notice, _session) = (source, council, notice, new RestoreSession(council, notice));
         _tenants = new TenantImport(council, _session);

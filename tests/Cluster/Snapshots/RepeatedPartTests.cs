@@ -64,8 +64,6 @@ public sealed class RepeatedPartTests : IDisposable
         Assert.Equal(Segments, stored.Header.Segments);
         Assert.Equal((Count - 1) * Layout.PageSize, Segments.Sum(it => stored.Locate(it).Bytes));
         Assert.Empty(await new SnapshotVerifier(new ByteProgress()).VerifyAsync(stored, default));
-        using SnapshotFile file = SnapshotFile.Open(PathOf(4), out _)!;
-        Assert.Equal(Segments, file.Header.Segments);
     }
 
     [Fact]

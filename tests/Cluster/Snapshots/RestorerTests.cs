@@ -332,9 +332,9 @@ public sealed class RestorerTests
             save?.Invoke(writer);
             writer.Finish();
         }
-        using SnapshotSet set = SnapshotSet.Find([directory.Path], null, [], out string none)
-            ?? throw new InvalidOperationException(none);
-        await RestoreCommand.RunAsync(new Restorer(set, _council, static _ => { }), replacing, stop);
+        var catalog = new SnapshotCatalog([directory.Path], []);
+        var source = new FileRestoreSource(catalog, catalog.Candidates(null, out _), static _ => { });
+        await RestoreCommand.RunAsync(new Restorer(source, _council, static _ => { }), replacing, stop);
     }
 
     /// <summary>A council without a network, and a place to do something before and after what it decides.</summary>

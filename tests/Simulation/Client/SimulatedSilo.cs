@@ -1,7 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Server;
 
 namespace Rum.Simulation.Client;

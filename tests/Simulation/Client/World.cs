@@ -1,5 +1,5 @@
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.Simulation.Pages;
 
 namespace Rum.Simulation.Client;

@@ -1,5 +1,5 @@
 using Rum.Core.Council;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.Simulation.Client;
 
 namespace Rum.Simulation.Cluster;

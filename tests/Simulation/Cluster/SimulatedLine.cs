@@ -3,7 +3,7 @@ using Rum.Core.Council;
 using Rum.Core.Council.Codec;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.Simulation.Client;
 using Rum.Simulation.Pages;
 

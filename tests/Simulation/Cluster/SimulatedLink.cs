@@ -1,6 +1,6 @@
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.Silo.Council;
 using Rum.Simulation.Client;
 

@@ -1,7 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Snapshots;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Server;
 using Rum.Silo.Snapshots;
 using Rum.Silo.Snapshots.Files;
@@ -96,18 +96,24 @@ internal sealed unsafe class SnapshotChecks(
     {
         if (snapshot.Parts.Count == 0)
             return;
-        using SnapshotSet? newest = SnapshotSet.Find(
+        var catalog = new SnapshotCatalog(
             cluster.Machines.Select(static machine => machine.Snapshots!.Directory).Where(Directory.Exists),
-            null,
-            [],
-            out string none
+            []
         );
+        CatalogEntry? newest = catalog.Find(null);
         if (newest?.Header.Snapshot != snapshot.Id)
-            throw World.Wrong(
-                $"snapshot {snapshot.Name} is complete, and a restore takes {newest?.Header.Name ?? none}"
-            );
-        if (newest.Uncovered() is { Count: > 0 } missing)
-            throw World.Wrong($"snapshot {snapshot.Name} is complete, and has nothing of {missing[0]}");
+            throw World.Wrong($"snapshot {snapshot.Name} is complete, and a restore takes {newest?.Header.Name}");
+        using StoredSnapshot stored = catalog.Open(newest);
+        HashSet<ShardId> covered = [.. stored.Parts.SelectMany(static it => it.Header.Shards), .. newest.Header.Lost];
+        int ring = newest.Header.RingShards;
+        foreach (SnapshotSegment segment in newest.Header.Segments)
+        {
+            for (long extent = 0; extent < Math.Min(Layout.ExtentsFor(segment.Size), ring); extent++)
+            {
+                if (SegmentLayout.ShardOf(segment.FirstShard, segment.Flags, extent, ring) is var shard && !covered.Contains(shard))
+                    throw World.Wrong($"snapshot {snapshot.Name} is complete, and has nothing of {shard}");
+            }
+        }
     }
 
     private SavedPages ReadPart(ulong snapshot, string silo)

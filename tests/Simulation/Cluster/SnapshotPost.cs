@@ -1,4 +1,4 @@
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Cluster;
 

@@ -1,6 +1,6 @@
 using Rum.Core.Council;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.Silo.Reporting;
 using Rum.Silo.Storage;
 using Rum.Simulation.Client;

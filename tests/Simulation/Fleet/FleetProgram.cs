@@ -2,7 +2,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.Silo.Control;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;

@@ -1,6 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Server;
 using Rum.Simulation.Client;
 using Rum.Simulation.Pages;

@@ -1,6 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.Simulation.Client;
 
 namespace Rum.Simulation.Replicas;

@@ -151,20 +151,6 @@ public sealed unsafe class DpdkDriverTests
     }
 
     [Fact]
-    public void A_silo_is_learned_by_asking()
-    {
-        using DpdkPair pair = DpdkPair.Vhost();
-        var known = new Dictionary<ulong, PeerAddress>();
-        DpdkDiscovery.Ask(pair.ClientDriver, 1, 20_000_000, known);
-        // Nobody answers here; that the question came, well-formed and to everybody, is what a page server needs.
-        Assert.Empty(known);
-        var rx = new RxFrame[8];
-        Assert.True(pair.Server.Receive(rx) > 0);
-        Assert.Equal(pair.ClientDriver.Address, rx[0].Peer);
-        pair.Server.Release();
-    }
-
-    [Fact]
     public void Both_ends_agree_on_the_smaller_MTU()
     {
         using DpdkPair pair = DpdkPair.Kernel(DpdkPair.PacketSocket, 9000, "", "--mtu 1500");

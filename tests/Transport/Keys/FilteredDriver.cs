@@ -1,5 +1,5 @@
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 
 namespace Rum.Transport.Tests.Keys;

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Rum.Core;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Memory;
 using Rum.Transport.Tests.Conformance;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
 using Rum.Transport.Tests.Conformance;

@@ -1,7 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.Transport.Tests.Conformance;
 
 namespace Rum.Transport.Tests.Simulated;

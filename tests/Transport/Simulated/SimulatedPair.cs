@@ -1,5 +1,5 @@
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.Transport.Tests.Conformance;
 
 namespace Rum.Transport.Tests.Simulated;

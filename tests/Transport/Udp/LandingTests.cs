@@ -1,5 +1,5 @@
 using System.Net;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.Transport.Tests.Simulated;
 using static Rum.Transport.Tests.Udp.KeyedPages;
 

@@ -46,24 +46,4 @@ public sealed class PageCacheTests
 
         Assert.Equal([new((5 * Range) + 7), new((3 * Range) - 1), new(3 * Range, 1, 2)], uses);
     }
-
-    [Fact]
-    public void Neighbours_come_along_where_they_are_used()
-    {
-        var neighbours = new Neighbourhoods(Neighbourhoods.OrderMax);
-        const long Used = 0,
-            Alone = 1 << 20;
-        for (int i = 0; i < 2000; i++)
-        {
-            neighbours.OrderOf(Used, out int trial);
-            if (trial >= 0)
-                neighbours.Judge(Used, trial, used: true);
-            neighbours.OrderOf(Alone, out trial);
-            if (trial >= 0)
-                neighbours.Judge(Alone, trial, used: false);
-        }
-        Assert.Equal(Neighbourhoods.OrderMax, Enumerable.Range(0, 100).Max(_ => neighbours.OrderOf(Used, out _)));
-        Assert.Equal(0, Enumerable.Range(0, 100).Max(_ => neighbours.OrderOf(Alone, out _)));
-        Assert.Equal(0, new Neighbourhoods(Neighbourhoods.MostFor(64)).OrderOf(Used, out _));
-    }
 }

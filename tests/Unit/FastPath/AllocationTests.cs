@@ -1,6 +1,6 @@
 using Rum.Core;
 using Rum.FastPath.Client;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.FastPath;
 

@@ -2,7 +2,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Council.Codec;
 using Rum.FastPath.Client;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 
 namespace Rum.Unit.FastPath;

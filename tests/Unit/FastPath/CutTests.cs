@@ -1,7 +1,7 @@
 using Rum.Core;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Server;
 

@@ -1,6 +1,6 @@
 using Rum.Core;
 using Rum.FastPath.Client;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Server;
 

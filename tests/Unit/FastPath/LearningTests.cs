@@ -1,5 +1,5 @@
 using Rum.Core;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Server;
 
 namespace Rum.Unit.FastPath;

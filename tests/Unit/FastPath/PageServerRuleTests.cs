@@ -3,7 +3,7 @@ using Rum.Core.Council;
 using Rum.Core.Sessions;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Server;
 

@@ -2,7 +2,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Server;
 

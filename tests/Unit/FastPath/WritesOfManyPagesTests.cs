@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.FastPath.Client;
-using Rum.FastPath.Drivers.Simulated;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.FastPath;
 

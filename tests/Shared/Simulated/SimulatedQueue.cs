@@ -1,4 +1,4 @@
-namespace Rum.FastPath.Drivers.Simulated;
+namespace Rum.Tests.Simulated;
 
 /// <summary>A switch port: it sends at a fixed rate, and drops what does not fit in its queue.</summary>
 internal sealed class SimulatedQueue(long bitsPerSecond, int bytesMax)

@@ -1,6 +1,6 @@
 using System.ComponentModel;
 
-namespace Rum.FastPath.Drivers.Simulated;
+namespace Rum.Tests.Simulated;
 
 /// <summary>One thing that the simulated network did, for traces and checkers.</summary>
 /// <param name="TimeNs">Virtual time.</param>

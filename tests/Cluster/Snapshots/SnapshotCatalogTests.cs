@@ -4,7 +4,7 @@ using Rum.Silo.Snapshots.Files;
 
 namespace Rum.Cluster.Tests.Snapshots;
 
-public sealed class SnapshotSetTests
+public sealed class SnapshotCatalogTests
 {
     // Frames get another generation by a restore that replaces something, and by a recovery.
     [Fact]
@@ -15,7 +15,7 @@ public sealed class SnapshotSetTests
         Write(directory, new SnapshotHeader(cluster, 5, "before", 2000, 1, "silo", 64, [], [], [], Generation: 1));
         Write(directory, new SnapshotHeader(cluster, 6, "after", 1000, 2, "silo", 64, [], [], [], Generation: 2));
 
-        using SnapshotSet? found = SnapshotSet.Find([directory.Path], null, [], out _);
+        CatalogEntry? found = new SnapshotCatalog([directory.Path], []).Find(null);
 
         Assert.Equal("after", found?.Header.Name);
     }

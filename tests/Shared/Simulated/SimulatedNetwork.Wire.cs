@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Rum.FastPath.Drivers.Simulated;
+namespace Rum.Tests.Simulated;
 
 // What happens to a datagram on its way.
 public sealed unsafe partial class SimulatedNetwork

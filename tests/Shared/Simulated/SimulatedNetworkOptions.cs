@@ -1,7 +1,8 @@
 using System.ComponentModel;
 using Rum.Core;
+using Rum.FastPath.Drivers;
 
-namespace Rum.FastPath.Drivers.Simulated;
+namespace Rum.Tests.Simulated;
 
 /// <summary>Settings of a <see cref="SimulatedNetwork"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

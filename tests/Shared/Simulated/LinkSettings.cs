@@ -1,6 +1,6 @@
 using System.ComponentModel;
 
-namespace Rum.FastPath.Drivers.Simulated;
+namespace Rum.Tests.Simulated;
 
 /// <summary>
 /// What a simulated link does to the frames that travel over it, in one direction. Rates are probabilities from 0 to 1.

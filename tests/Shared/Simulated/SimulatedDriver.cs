@@ -1,8 +1,9 @@
 using System.ComponentModel;
 using Rum.Core;
+using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 
-namespace Rum.FastPath.Drivers.Simulated;
+namespace Rum.Tests.Simulated;
 
 /// <summary>
 /// An end point of a <see cref="SimulatedNetwork"/>. Must be polled: nothing happens while nobody advances time.

@@ -1,4 +1,4 @@
-namespace Rum.FastPath.Drivers.Simulated;
+namespace Rum.Tests.Simulated;
 
 /// <summary>
 /// SplitMix64 (Steele, Lea, Flood 2014): the same numbers for the same seed on every machine and runtime.

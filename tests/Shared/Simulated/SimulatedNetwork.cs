@@ -1,9 +1,10 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Rum.Core;
+using Rum.FastPath.Drivers;
 using Rum.FastPath.Frames;
 
-namespace Rum.FastPath.Drivers.Simulated;
+namespace Rum.Tests.Simulated;
 
 /// <summary>
 /// A network inside one thread: no sockets, no clock, no randomness but the seed's. The same calls with the same seed

@@ -7,9 +7,8 @@ using Rum.Grains.Carrying;
 namespace Rum;
 
 /// <summary>
-/// The control plane through an Orleans client: commands of this process's session become grain calls, made again with
-/// back-off while silos come and go. Pages, views and heartbeats go between librum.so and the silos as ever. So do the
-/// commands of a program with a key, which the silos carry to the grains. One for a process; any thread.
+/// Finds the silos through an Orleans client. The silo that receives a command makes the grain call, and pages and
+/// heartbeats go between librum.so and the silos. One for a process; any thread.
 /// </summary>
 public sealed class OrleansControlPlane : IRumControlPlane
 {
@@ -21,9 +20,7 @@ public sealed class OrleansControlPlane : IRumControlPlane
 
     // The program's own machines file is kept then, so that librum.so follows its host names.
     private readonly bool _usesCouncilGateways;
-    private GrainCalls? _calls;
     private IPEndPoint[] _silos = [];
-    private CommandGateway? _gateway;
     private string? _directory;
 
     /// <summary>By a connected client, which it doesn't own.</summary>
@@ -33,11 +30,9 @@ public sealed class OrleansControlPlane : IRumControlPlane
         _findSilos = async cancellation =>
         {
             var start = new OrleansStart(client.ServiceProvider);
-            // Such a client also stops before RUM's does, so the silos make the grain calls.
             if (await start.GatewaysUnlessStartedAsync(Patience, cancellation).ConfigureAwait(false) is { } gateways)
                 return await FindSilosAsync(gateways, cancellation).ConfigureAwait(false);
-            _calls = new GrainCalls(client, Patience);
-            return await FindSilosAsync(client, _calls, cancellation).ConfigureAwait(false);
+            return await FindSilosAsync(client, cancellation).ConfigureAwait(false);
         };
     }
 
@@ -72,16 +67,10 @@ public sealed class OrleansControlPlane : IRumControlPlane
                     .ConfigureAwait(false);
                 _silos = silos;
             }
-            // The gateway's port would lend this program's rights to every user of the machine.
-            CommandGateway? gateway =
-                _calls is not null && ClientKey.FileOf(options, _silos) is null
-                    ? _gateway ??= new CommandGateway(_calls, _silos)
-                    : null;
             return options with
             {
                 Machines = _usesCouncilGateways ? options.Machines : Path.Combine(_directory!, "machines.csv"),
                 Silos = _usesCouncilGateways ? options.Silos : null,
-                Commands = gateway?.Address.ToString(),
             };
         }
         finally
@@ -91,13 +80,12 @@ public sealed class OrleansControlPlane : IRumControlPlane
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        if (_gateway is not null)
-            await _gateway.DisposeAsync().ConfigureAwait(false);
         if (_directory is not null)
             Directory.Delete(_directory, recursive: true);
         _directory = null;
+        return ValueTask.CompletedTask;
     }
 
     private static async Task<IPEndPoint[]> FindSilosAsync(
@@ -111,13 +99,12 @@ public sealed class OrleansControlPlane : IRumControlPlane
 
     private static async Task<IPEndPoint[]> FindSilosAsync(
         IGrainFactory grains,
-        GrainCalls calls,
         CancellationToken cancellationToken
     )
     {
         try
         {
-            ClusterMembers members = await calls
+            ClusterMembers members = await new GrainCalls(grains, Patience)
                 .RetryAsync(
                     () => grains.GetGrain<IClusterGrain>(0).MembersAsync(),
                     static reply => reply.Reply,

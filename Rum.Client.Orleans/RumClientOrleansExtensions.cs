@@ -10,7 +10,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RumClientOrleansExtensions
 {
     /// <summary>
-    /// Carries the commands of the RUM clients of these services through the Orleans client that they have, for example
+    /// Finds the silos for the RUM clients of these services through the Orleans client that they have, for example
     /// because they are an Orleans silo or called AddOrleansClient. With silos of <c>rum silo run</c> it may be
     /// registered in any order; in a cluster of your own it must be registered before AddRumClient.
     /// </summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
@@ -30,12 +29,6 @@ public sealed record RumClientOptions
     /// Addresses of silos instead of <see cref="Machines"/>, as host or host:port and separated by commas.
     /// </summary>
     public string? Silos { get; set; }
-
-    /// <summary>
-    /// Who carries this process's commands to the council, as ip:port (<c>RUM_COMMANDS</c>); default: the silos do. A
-    /// control plane sets it (<see cref="IRumControlPlane"/>).
-    /// </summary>
-    public string? Commands { get; set; }
 
     /// <summary>Bytes of local memory for pages, kept exactly (<c>RUM_CACHE</c>); default 64 MiB.</summary>
     public long? CacheBytes { get; set; }
@@ -126,8 +119,6 @@ public sealed record RumClientOptions
             && !MachinesFile.TryParse("entry", Encoding.UTF8.GetBytes(lines), static _ => [], out _, out string why)
         )
             yield return $"Silos is '{Silos}': it must list host or host:port, separated by commas ({why}).";
-        if (Commands is not null && !IPEndPoint.TryParse(Commands, out _))
-            yield return $"Commands is '{Commands}': it must be ip:port, or null.";
         if (CacheBytes is < MinCacheBytes or > MaxCacheBytes)
             yield return $"CacheBytes is {CacheBytes}: "
                 + $"it must be from {MinCacheBytes} (1 MiB) to {MaxCacheBytes} (1 TiB).";

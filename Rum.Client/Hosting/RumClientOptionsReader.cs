@@ -23,7 +23,6 @@ internal static class RumClientOptionsReader
         [nameof(RumClientOptions.Machines)] = static (to, text) => to.Machines = text,
         [nameof(RumClientOptions.KeyFile)] = static (to, text) => to.KeyFile = text,
         [nameof(RumClientOptions.CacheBytes)] = static (to, text) => to.CacheBytes = Size(text),
-        [nameof(RumClientOptions.Commands)] = static (to, text) => to.Commands = text,
         [nameof(RumClientOptions.Transport)] = static (to, text) => to.Transport = Choice<RumTransport>(text),
         [nameof(RumClientOptions.Dpdk)] = static (to, text) => to.Dpdk = text,
         [nameof(RumClientOptions.Paging)] = static (to, text) => to.Paging = Choice<RumPaging>(text),

@@ -102,7 +102,6 @@ internal sealed class NativeSession
 
     private static void Connect(RumClientOptions options)
     {
-        Configure("RUM_COMMANDS", options.Commands);
         Configure("RUM_CACHE", options.CacheBytes?.ToString(CultureInfo.InvariantCulture));
         Configure(
             "RUM_TRANSPORT",

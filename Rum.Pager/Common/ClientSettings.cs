@@ -34,9 +34,6 @@ internal sealed record ClientSettings
     /// <summary>RUM_MACHINES: the machines file, empty for the local development silo.</summary>
     public string Machines { get; private init; } = "";
 
-    /// <summary>RUM_COMMANDS: who carries this process's commands to the council; null: the silos.</summary>
-    public IPEndPoint? Commands { get; private init; }
-
     /// <summary>RUM_CACHE: local bytes for pages, all included.</summary>
     public long CacheBytes { get; private init; } = CacheBytesDefault;
 
@@ -125,7 +122,6 @@ internal sealed record ClientSettings
         {
             Machines = variable("RUM_MACHINES") ?? "",
             Label = LabelOf(variable("RUM_LABEL") ?? ""),
-            Commands = Address(variable, "RUM_COMMANDS"),
             CacheBytes = Size(variable, "RUM_CACHE", CacheBytesDefault),
             CacheIsAuto = IsAuto(variable("RUM_CACHE")),
             Transport = OneOf(variable, "RUM_TRANSPORT", "auto", "shm", "udp", "dpdk", Floor),

@@ -9,7 +9,6 @@ internal static class Variables
     public static readonly string[] Known =
     [
         "RUM_MACHINES",
-        "RUM_COMMANDS",
         "RUM_CACHE",
         "RUM_TRANSPORT",
         "RUM_DPDK",

@@ -153,9 +153,7 @@ internal sealed partial class CouncilSession
     )
     {
         line.Client.Generation = _generation;
-        // A gateway is asked for as long as it is there.
-        if (_gateway is null)
-            line.Client.Follow(_silos);
+        line.Client.Follow(_silos);
         return Exchange(line, request, patience, _over.Token, out incompatible);
     }
 
@@ -232,18 +230,8 @@ internal sealed partial class CouncilSession
     }
 
     /// <summary>Asks what needs no request id, while the control thread doesn't run.</summary>
-    private CouncilAnswer? AskOnce(Command command, TimeSpan patience)
-    {
-        var request = new CommandRequest(default, command);
-        if (_gateway is null)
-            return TryAsk(request, patience);
-        using ControlClient client = _gateway();
-        client.Generation = _generation;
-        CouncilAnswer? answer = Exchange(new CommandLines.Line(client), request, patience, default, out _incompatible);
-        if (answer is not null)
-            Receive(answer);
-        return answer;
-    }
+    private CouncilAnswer? AskOnce(Command command, TimeSpan patience) =>
+        TryAsk(new CommandRequest(default, command), patience);
 
     // Pauses before the command is sent again, and shows the progress. False: the wait has taken too long.
     private bool AwaitRecovery(string progress, long beganNs)

@@ -33,7 +33,6 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     private static readonly TimeSpan CallTimeoutMax = TimeSpan.FromSeconds(1);
 
     private readonly ControlClient _client;
-    private readonly Func<ControlClient>? _gateway;
     private readonly CommandLines _lines;
     private readonly ExitConnection _exit;
     private readonly Func<string> _addresses;
@@ -65,23 +64,21 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
 
     private CouncilSession(
         Func<ControlClient> council,
-        Func<ControlClient>? gateway,
         Func<string> addresses,
         Action<ClusterView> viewChanged,
         Func<bool> routesBroken,
         Action expired
     )
     {
-        (_client, _gateway, _addresses, _viewChanged, _routesBroken, _expired) = (
+        (_client, _addresses, _viewChanged, _routesBroken, _expired) = (
             council(),
-            gateway,
             addresses,
             viewChanged,
             routesBroken,
             expired
         );
         _line = new CommandLines.Line(_client);
-        _lines = new CommandLines(gateway ?? council);
+        _lines = new CommandLines(council);
         _exit = new ExitConnection(AnnounceExit);
         Names = new NameWaits(this, council, ThrowIfEnded);
         _view = new ClusterView(default, 0, 0, [], [], 0);
@@ -128,14 +125,10 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
     /// view here and for later ones by the
     /// control thread, which also calls it again while <paramref name="routesBroken"/>; <paramref name="expired"/>
     /// once, by any thread. Throws <see cref="CallException"/>.
-    /// Clients of the council are opened by <paramref name="council"/>; commands go by those of
-    /// <paramref name="gateway"/> where there is one. Views and heartbeats never do: who carries commands may be
-    /// managed code of this very process, which stands still while a fault holds up its garbage collection, and the
-    /// fault may need a newer view.
+    /// Clients of the council are opened by <paramref name="council"/>.
     /// </summary>
     public static CouncilSession Open(
         Func<ControlClient> council,
-        Func<ControlClient>? gateway,
         Func<string> addresses,
         string clientName,
         TimeSpan lease,
@@ -145,7 +138,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
         Action expired
     )
     {
-        var session = new CouncilSession(council, gateway, addresses, viewChanged, routesBroken, expired);
+        var session = new CouncilSession(council, addresses, viewChanged, routesBroken, expired);
         try
         {
             session.FetchView(patience);
@@ -227,8 +220,7 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
         if (_leaseMs < open.LeaseMs)
             Host.Say($"rum: the lease is only {_leaseMs / 1000} s; a longer one needs RUM 0.3 on every silo");
         _renewedNs = MonotonicClock.NowNs;
-        if (_gateway is null)
-            _lines.TurnTo(_client.Current);
+        _lines.TurnTo(_client.Current);
         // Before the program can allocate anything.
         _exit.Keep(_view, Session, _renewedNs);
     }

@@ -82,9 +82,6 @@ internal sealed class SiloConnection : IDisposable
                             Silos = addresses,
                         }
                     ),
-                settings.Commands is { } gateway
-                    ? () => new ControlClient(UdpDriver.Toward([gateway]), [UdpPeer.From(gateway)])
-                    : null,
                 () => string.Join(", ", addresses.Current),
                 settings.ClientName ?? $"{ClientOverrides.Program}:{Environment.ProcessId}",
                 settings.Lease,

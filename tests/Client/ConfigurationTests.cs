@@ -10,7 +10,7 @@ public sealed class ConfigurationTests
     public void A_connection_string_sets_every_option()
     {
         RumClientOptions read = RumClientOptions.Parse(
-            "silos=a:1, b;Machines='/x;y.csv';Commands=127.0.0.1:9;CacheBytes=1.5G;Transport=udp;Dpdk=-l 0 --vdev=x;"
+            "silos=a:1, b;Machines='/x;y.csv';CacheBytes=1.5G;Transport=udp;Dpdk=-l 0 --vdev=x;"
                 + "Paging=Copy;Faults=Inline;FaultTimeout=infinite;Lease=30;Relay=false;KeyFile=k;"
                 + "Collector=http://c:1;WaitThreads=3;Label=eu"
         );
@@ -18,7 +18,6 @@ public sealed class ConfigurationTests
         {
             Silos = "a:1, b",
             Machines = "/x;y.csv",
-            Commands = "127.0.0.1:9",
             CacheBytes = 3L << 29,
             Transport = RumTransport.Udp,
             Dpdk = "-l 0 --vdev=x",

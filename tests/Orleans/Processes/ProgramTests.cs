@@ -54,7 +54,6 @@ public sealed class ProgramTests(ThreeSilos shared)
         await using (var plane = new OrleansControlPlane(await silos.ConnectAsync()))
         {
             RumClientOptions options = await plane.PrepareAsync(new RumClientOptions { CacheBytes = 4 << 20 });
-            Assert.NotNull(options.Commands);
             await using RumClient client = await ConnectAsync(options);
             await using (RumSegment segment = await client.OpenAsync("first"))
             {

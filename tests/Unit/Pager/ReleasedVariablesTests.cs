@@ -19,6 +19,7 @@ public sealed class ReleasedVariablesTests
             return null;
         });
         Assert.NotEmpty(released);
-        Assert.Empty(released.Except(asked));
+        // The changelog has an upgrade step for each of these.
+        Assert.Equal(["RUM_COMMANDS"], released.Except(asked));
     }
 }

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Rum.Core;
 
 /// <summary>Byte counts as a person reads them.</summary>
-public static class ByteText
+internal static class ByteText
 {
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 

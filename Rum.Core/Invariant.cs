@@ -7,7 +7,7 @@ namespace Rum.Core;
 /// An assertion that stays in Release: a broken protocol or replica invariant must stop the program, not corrupt
 /// memory.
 /// </summary>
-public static class Invariant
+internal static class Invariant
 {
     /// <summary>Throws <see cref="InvariantViolationException"/> when <paramref name="condition"/> is false.</summary>
     public static void Check(
@@ -26,4 +26,4 @@ public static class Invariant
 }
 
 /// <summary>A broken invariant: a defect in RUM itself. Nothing may be done after it but to stop.</summary>
-public sealed class InvariantViolationException(string message) : Exception(message);
+internal sealed class InvariantViolationException(string message) : Exception(message);

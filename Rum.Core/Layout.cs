@@ -1,7 +1,7 @@
 namespace Rum.Core;
 
 /// <summary>The units of the memory grid. They are part of the protocol: both ends must agree on them.</summary>
-public static class Layout
+internal static class Layout
 {
     /// <summary>log2 of <see cref="PageSize"/>.</summary>
     public const int PageShift = 12;

@@ -11,7 +11,7 @@ namespace Rum.Core;
 /// <param name="Event">What kind of message it is; null: it has no name.</param>
 /// <param name="Message">For a person.</param>
 /// <param name="Exception">What was thrown, if anything.</param>
-public readonly record struct LogLine(
+internal readonly record struct LogLine(
     DateTimeOffset Time,
     string Level,
     string Category,

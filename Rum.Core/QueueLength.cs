@@ -4,4 +4,4 @@ namespace Rum.Core;
 /// <param name="Queue">Its name.</param>
 /// <param name="Length">What is in it.</param>
 /// <param name="Max">What may be at most.</param>
-public readonly record struct QueueLength(string Queue, long Length, long Max);
+internal readonly record struct QueueLength(string Queue, long Length, long Max);

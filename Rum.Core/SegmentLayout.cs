@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Rum.Core;
 
 /// <summary>Which shard holds an extent: the one formula for council, clients and silos.</summary>
-public static class SegmentLayout
+internal static class SegmentLayout
 {
     /// <summary>
     /// The shard of an extent. Spread: consecutive shards from <paramref name="firstShard"/> on, around within its

@@ -4,7 +4,7 @@ namespace Rum.Core;
 /// Counts the calls that use something, so that it is taken away only after the last of them left. Entering and leaving
 /// cost one interlocked operation each; nobody waits but the one who closes.
 /// </summary>
-public sealed class UseGate
+internal sealed class UseGate
 {
     // State: the calls inside, plus this bit once closing began. Invariant: who sees the state at exactly this bit
     // completes the drain.

@@ -7,7 +7,7 @@ namespace Rum.Grains;
 /// Calls that programs' requests became, by method: rum.grains.segment.create and so on in /stats and in the meter
 /// "Rum.Silo". Any thread.
 /// </summary>
-public sealed class GrainCallCounters
+internal sealed class GrainCallCounters
 {
     private readonly long[] _calls = new long[Enum.GetValues<GrainCall>().Length];
 

@@ -1,7 +1,7 @@
 namespace Rum.Pager;
 
 /// <summary>Who resolves a fault (<c>RUM_FAULT</c>).</summary>
-public enum FaultMode
+internal enum FaultMode
 {
     /// <summary>The pager thread. System calls on remote memory work.</summary>
     Handler,

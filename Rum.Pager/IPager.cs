@@ -8,7 +8,7 @@ namespace Rum.Pager;
 /// pager's own; they block until the pager has carried them out. Addresses and lengths are rounded outwards to pages,
 /// except in <see cref="Discard"/>, which rounds inwards.
 /// </summary>
-public interface IPager : IDisposable
+internal interface IPager : IDisposable
 {
     /// <summary>
     /// Reserves address space for a segment and puts it under the pager's care. No page is touched or fetched. Closed
@@ -77,7 +77,7 @@ public interface IPager : IDisposable
 /// <param name="ReadOnly">Stores fail with the platform's ordinary fault.</param>
 /// <param name="Fresh">The segment was created by this session and nothing was written yet: untouched pages need no
 /// round trip.</param>
-public readonly record struct RegionOptions(
+internal readonly record struct RegionOptions(
     SegmentHandle Segment,
     long ReservedBytes,
     long Bytes,

@@ -7,7 +7,7 @@ namespace Rum.Pager;
 /// thread, any time, also while regions go. Pages that are not resident give Pending; then <see cref="IPager.Pin"/> is
 /// the way.
 /// </summary>
-public interface IResidentAccess
+internal interface IResidentAccess
 {
     /// <summary>
     /// Keeps a range resident until <see cref="EndTryPin"/> with the same range. PinBudgetExceeded as in

@@ -1,7 +1,7 @@
 namespace Rum.Pager;
 
 /// <summary>How pages get in and out (<c>RUM_PAGER</c>).</summary>
-public enum PagerMode
+internal enum PagerMode
 {
     /// <summary>Move where the kernel can (6.8), else copy.</summary>
     Auto,

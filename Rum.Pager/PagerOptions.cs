@@ -6,7 +6,7 @@ using Rum.Pager.Paging;
 namespace Rum.Pager;
 
 /// <summary>Settings of a pager.</summary>
-public sealed record PagerOptions
+internal sealed record PagerOptions
 {
     /// <summary>Local memory for pages, kept exactly. At least 64 KiB.</summary>
     public long CacheBytes { get; init; } = 64L << 20;

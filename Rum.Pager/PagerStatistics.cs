@@ -1,7 +1,7 @@
 namespace Rum.Pager;
 
 /// <summary>Counters since the start and gauges as of now. A copy: it doesn't change after it was taken.</summary>
-public sealed record PagerStatistics
+internal sealed record PagerStatistics
 {
     /// <summary>Faults resolved.</summary>
     public long Faults { get; init; }

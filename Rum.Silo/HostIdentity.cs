@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Rum.Silo;
 
 /// <summary>What tells this machine from others.</summary>
-public static class HostIdentity
+internal static class HostIdentity
 {
     /// <summary>The user that this process runs as.</summary>
     public static uint UserId { get; } = geteuid();

@@ -17,7 +17,7 @@ namespace Rum.Silo;
 /// The silo's counters: read where they are kept, so that counting costs the data thread nothing; published as meter
 /// "Rum.Silo", as /stats and as /metrics.
 /// </summary>
-public sealed class SiloMetrics : IDisposable
+internal sealed class SiloMetrics : IDisposable
 {
     private readonly Meter _meter = new("Rum.Silo");
     private readonly List<(Metric Metric, Func<long> Read)> _metrics = [];

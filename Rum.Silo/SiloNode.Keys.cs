@@ -26,7 +26,7 @@ public sealed partial class SiloNode
     private bool _saidSecured;
 
     /// <summary>Its keys and what it does with peers that have none, as of now; null: it has no keys.</summary>
-    public SealPolicy? Security { get; private set; }
+    internal SealPolicy? Security { get; private set; }
 
     /// <summary>The settings with the key that the silo finds by itself, where it is to look for one.</summary>
     private static SiloSettings WithKey(SiloSettings settings)

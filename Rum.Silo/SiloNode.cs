@@ -228,13 +228,13 @@ public sealed partial class SiloNode : IAsyncDisposable
     public SiloSettings Settings => _settings;
 
     /// <summary>The council, here or elsewhere.</summary>
-    public ICouncil Council => _council;
+    internal ICouncil Council => _council;
 
     /// <summary>The same, with its connections for grains.</summary>
     internal CouncilRouter Router => _council;
 
     /// <summary>Its place in the cluster: number and view.</summary>
-    public Membership Membership => _membership;
+    internal Membership Membership => _membership;
 
     internal ClusterClock Clock => _control.Clock!;
 
@@ -266,7 +266,7 @@ public sealed partial class SiloNode : IAsyncDisposable
     internal Task LeavesAfter { get; set; } = Task.CompletedTask;
 
     /// <summary>Its counters.</summary>
-    public SiloMetrics Metrics => _metrics;
+    internal SiloMetrics Metrics => _metrics;
 
     /// <summary>
     /// Binds sockets, reads the log, starts the threads. Throws <see cref="SiloStartException"/> or
@@ -274,8 +274,10 @@ public sealed partial class SiloNode : IAsyncDisposable
     /// </summary>
     /// <param name="settings">Its settings.</param>
     /// <param name="loggers">Where it logs.</param>
-    /// <param name="carrier">What carries the commands of programs; null: they go straight to the council.</param>
-    public static SiloNode Create(SiloSettings settings, ILoggerFactory loggers, IRequestCarrier? carrier = null)
+    public static SiloNode Create(SiloSettings settings, ILoggerFactory loggers) => Create(settings, loggers, null);
+
+    /// <summary>With a carrier for the commands of programs; null: they go straight to the council.</summary>
+    internal static SiloNode Create(SiloSettings settings, ILoggerFactory loggers, IRequestCarrier? carrier)
     {
         SupportedPlatform.Require("A silo");
         if (!Cohosting.TryAddSilo())

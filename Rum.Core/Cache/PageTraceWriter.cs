@@ -11,7 +11,7 @@ namespace Rum.Core.Cache;
 /// <remarks>
 /// One thread. The file is opened for each part that is written: the program may close all descriptors.
 /// </remarks>
-public sealed class PageTraceWriter
+internal sealed class PageTraceWriter
 {
     private const int NumberMax = 10;
 

@@ -4,4 +4,4 @@ namespace Rum.Core.Cache;
 /// <param name="Page">Numbered by address.</param>
 /// <param name="Before">Pages of the block before it, 2 at most.</param>
 /// <param name="After">And behind it.</param>
-public readonly record struct PageUse(long Page, int Before = 0, int After = 0);
+internal readonly record struct PageUse(long Page, int Before = 0, int After = 0);

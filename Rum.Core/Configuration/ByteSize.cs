@@ -7,7 +7,7 @@ namespace Rum.Core.Configuration;
 /// iB ("4G", "512Mi", "1GiB", "1.3G", "4096"). Case is ignored, and a space may precede the unit. A fraction of a byte
 /// is dropped.
 /// </summary>
-public static class ByteSize
+internal static class ByteSize
 {
     /// <summary>What a size looks like, for error messages.</summary>
     public const string Expected = "a size such as 4G, 512M, 1GiB or a number of bytes";

@@ -1,7 +1,7 @@
 namespace Rum.Core.Configuration;
 
 /// <summary>Finds what a name that nobody knows was most likely meant to be.</summary>
-public static class ClosestName
+internal static class ClosestName
 {
     /// <summary>
     /// The known name with the fewest typing errors to <paramref name="name"/> (a letter too many, too few, another, or

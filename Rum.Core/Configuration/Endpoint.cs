@@ -8,7 +8,7 @@ namespace Rum.Core.Configuration;
 /// Reads "ip[:port]"; IPv6 stands in brackets where a port follows. A host's name is read, too, where the caller can
 /// find its addresses.
 /// </summary>
-public static class Endpoint
+internal static class Endpoint
 {
     /// <summary>The port of a silo unless something else is said.</summary>
     public const int DefaultPort = 7400;

@@ -7,12 +7,12 @@ namespace Rum.Core.Configuration;
 /// <param name="Endpoint">Address and UDP port.</param>
 /// <param name="Mac">MAC address as "aa:bb:cc:dd:ee:ff", empty where the line has none; only DPDK needs it.</param>
 /// <param name="Line">The line in the file, from 1.</param>
-public sealed record Machine(IPEndPoint Endpoint, string Mac, int Line);
+internal sealed record Machine(IPEndPoint Endpoint, string Mac, int Line);
 
 /// <summary>
 /// The addresses that a host's name has now, none where nobody knows it; in an order that doesn't change by itself.
 /// </summary>
-public delegate IReadOnlyList<IPAddress> HostLookup(string name);
+internal delegate IReadOnlyList<IPAddress> HostLookup(string name);
 
 /// <summary>
 /// The silos of a cluster: a line each, <c>ip[:port],mac</c>, as in the original. <c>#</c> starts a comment; blank
@@ -21,7 +21,7 @@ public delegate IReadOnlyList<IPAddress> HostLookup(string name);
 /// at each. The file may be a spreadsheet's: with semicolons or tabs, quotes, empty cells, and a header, which can name
 /// further columns. Immutable.
 /// </summary>
-public sealed class MachinesFile
+internal sealed class MachinesFile
 {
     private readonly string _text;
     private readonly HostLookup? _lookup;

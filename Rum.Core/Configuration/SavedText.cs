@@ -4,7 +4,7 @@ using System.Text.Unicode;
 namespace Rum.Core.Configuration;
 
 /// <summary>Reads text files as editors, shells and spreadsheets save them.</summary>
-public static class SavedText
+internal static class SavedText
 {
     /// <summary>
     /// The text of a file: by its byte-order mark; without one as UTF-16 where it begins like that, else as UTF-8.

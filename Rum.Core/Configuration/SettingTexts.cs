@@ -11,7 +11,7 @@ namespace Rum.Core.Configuration;
 /// <param name="help">The command that lists them.</param>
 /// <param name="prefix">What the names of their variables begin with.</param>
 /// <param name="keys">Their names in the settings file.</param>
-public sealed class SettingTexts(string owner, string help, string prefix, IReadOnlyList<string> keys)
+internal sealed class SettingTexts(string owner, string help, string prefix, IReadOnlyList<string> keys)
 {
     private readonly Dictionary<string, (string Text, string Origin)> _values = [];
     private readonly List<string> _errors = [];

@@ -5,7 +5,7 @@ namespace Rum.Core.Configuration;
 /// <summary>
 /// Durations as systemd and Kubernetes write them ("500ms", "5min", "1h30m", "1d"), or a bare number of seconds.
 /// </summary>
-public static class TimeSpanText
+internal static class TimeSpanText
 {
     /// <summary>What a length of time looks like, for error messages.</summary>
     public const string Expected = "a time such as 10s, 500ms or 2m";

@@ -11,7 +11,7 @@ namespace Rum.Core.Council;
 /// <param name="Sessions">Open sessions.</param>
 /// <param name="Segments">Segments.</param>
 /// <param name="Members">Every silo, by id.</param>
-public sealed record ClusterStatus(
+internal sealed record ClusterStatus(
     Guid ClusterId,
     uint Generation,
     ulong Decree,
@@ -59,7 +59,7 @@ public sealed record ClusterStatus(
 /// <param name="Leads">Whether it is the leader's own.</param>
 /// <param name="SilentMs">Milliseconds since it answered.</param>
 /// <param name="Decree">The last decree that it is known to have.</param>
-public sealed record SeatStatus(CouncilSeat Seat, bool Leads, long SilentMs, ulong Decree)
+internal sealed record SeatStatus(CouncilSeat Seat, bool Leads, long SilentMs, ulong Decree)
 {
     /// <summary>Why it can't write and so doesn't vote, empty while it can.</summary>
     public string Trouble { get; init; } = "";
@@ -74,7 +74,7 @@ public sealed record SeatStatus(CouncilSeat Seat, bool Leads, long SilentMs, ulo
 /// <param name="ToDrop">Bytes of freed memory that the silo hasn't dropped yet.</param>
 /// <param name="Shards">Shards that it serves.</param>
 /// <param name="ShardsInUse">Those of them that hold extents.</param>
-public sealed record MemberStatus(Member Member, long Charged, long ToDrop, int Shards, int ShardsInUse)
+internal sealed record MemberStatus(Member Member, long Charged, long ToDrop, int Shards, int ShardsInUse)
 {
     /// <summary>
     /// Milliseconds since the leader last heard of it; the state machine, which knows no time, leaves it 0.
@@ -110,7 +110,7 @@ public sealed record MemberStatus(Member Member, long Charged, long ToDrop, int 
 /// <param name="Writer">The session that has it open for writing, 0 for none.</param>
 /// <param name="Readers">Sessions that have it open read-only.</param>
 /// <param name="Charged">Bytes charged for it.</param>
-public sealed record SegmentInfo(
+internal sealed record SegmentInfo(
     SegmentId Id,
     UInt128 Key,
     long Size,
@@ -137,7 +137,7 @@ public sealed record SegmentInfo(
 /// <param name="Token">The last write token drawn for it.</param>
 /// <param name="FirstShard">The shard of extent 0.</param>
 /// <param name="Places">Where its extents are, by silo; silo 0 stands for lost ones.</param>
-public sealed record SegmentDetails(
+internal sealed record SegmentDetails(
     SegmentInfo Info,
     ulong Token,
     ShardId FirstShard,
@@ -145,7 +145,7 @@ public sealed record SegmentDetails(
 );
 
 /// <summary>How many extents of a segment are on a silo, and the bytes charged for them there.</summary>
-public readonly record struct SegmentPlace(SiloId Silo, long Extents, long Bytes);
+internal readonly record struct SegmentPlace(SiloId Silo, long Extents, long Bytes);
 
 /// <summary>A session in a list.</summary>
 /// <param name="Id">Its number.</param>
@@ -154,7 +154,7 @@ public readonly record struct SegmentPlace(SiloId Silo, long Extents, long Bytes
 /// <param name="LeaseMs">Its lease.</param>
 /// <param name="Anonymous">Bytes of its anonymous segments.</param>
 /// <param name="Segments">Segments that it owns or has open.</param>
-public sealed record SessionInfo(
+internal sealed record SessionInfo(
     SessionId Id,
     string Tenant,
     string ClientName,

@@ -13,7 +13,7 @@ namespace Rum.Core.Council;
 /// <param name="Members">Ordered by id.</param>
 /// <param name="Shards">By shard id; pinned shards stand behind the <paramref name="RingShards"/> first ones.</param>
 /// <param name="RingShards">How many shards the ring spreads (4,096).</param>
-public sealed record ClusterView(
+internal sealed record ClusterView(
     Guid ClusterId,
     uint Generation,
     ulong Decree,
@@ -57,7 +57,7 @@ public sealed record ClusterView(
 /// <param name="Label">Rack or zone, or empty.</param>
 /// <param name="Capacity">Bytes it offers.</param>
 /// <param name="Council">Whether it holds the council's log.</param>
-public sealed record Member(
+internal sealed record Member(
     SiloId Id,
     string Name,
     Incarnation Incarnation,
@@ -84,7 +84,7 @@ public sealed record Member(
 }
 
 /// <summary>Whether a silo takes part.</summary>
-public enum MemberState : byte
+internal enum MemberState : byte
 {
     /// <summary>Its last word was a join.</summary>
     Up = 0,
@@ -104,13 +104,13 @@ public enum MemberState : byte
 /// <param name="State">Served while a replica in sync holds it.</param>
 /// <param name="Replicas">Those that must acknowledge writes, those in sync first; the first is the lead. Of a Lost
 /// shard: those that it was lost with.</param>
-public sealed record ShardView(uint Epoch, ShardState State, IReadOnlyList<Replica> Replicas);
+internal sealed record ShardView(uint Epoch, ShardState State, IReadOnlyList<Replica> Replicas);
 
 /// <summary>One replica of a shard: an incarnation of a silo.</summary>
-public readonly record struct Replica(SiloId Silo, Incarnation Incarnation, ReplicaState State);
+internal readonly record struct Replica(SiloId Silo, Incarnation Incarnation, ReplicaState State);
 
 /// <summary>Whether a shard can be read.</summary>
-public enum ShardState : byte
+internal enum ShardState : byte
 {
     /// <summary>No silo holds it yet and nothing was ever stored in it.</summary>
     Unassigned = 0,
@@ -123,7 +123,7 @@ public enum ShardState : byte
 }
 
 /// <summary>What a replica may be used for.</summary>
-public enum ReplicaState : byte
+internal enum ReplicaState : byte
 {
     /// <summary>It holds every acknowledged write: it may be read.</summary>
     InSync = 0,

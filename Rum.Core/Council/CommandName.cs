@@ -3,7 +3,7 @@ using System.Text;
 namespace Rum.Core.Council;
 
 /// <summary>What traces call a command: OpenSession is rum.open.session.</summary>
-public static class CommandName
+internal static class CommandName
 {
     /// <summary>Its name.</summary>
     public static string Of(Command command)

@@ -5,7 +5,7 @@ namespace Rum.Core.Council;
 // arguments.
 
 /// <summary>A command for the council's state machine.</summary>
-public abstract record Command
+internal abstract record Command
 {
     /// <summary>
     /// The session that a command speaks for, 0 for those of silos and operators. Such a command must carry a
@@ -30,15 +30,15 @@ public abstract record Command
 /// incarnation again changes nothing; a new one means that the former incarnation and all its pages are gone; an
 /// incarnation that was replaced is refused with StaleView.
 /// </summary>
-public sealed record Join(Member Silo) : Command;
+internal sealed record Join(Member Silo) : Command;
 
 /// <summary>A silo stops on purpose. Only if that is still its incarnation.</summary>
-public sealed record Leave(SiloId Silo, Incarnation Incarnation) : Command;
+internal sealed record Leave(SiloId Silo, Incarnation Incarnation) : Command;
 
 /// <summary>
 /// A silo has dropped what it held of freed segments (or released extents): their room is free again.
 /// </summary>
-public sealed record Dropped(SiloId Silo, Incarnation Incarnation, ulong UpTo) : Command;
+internal sealed record Dropped(SiloId Silo, Incarnation Incarnation, ulong UpTo) : Command;
 
 /// <summary>
 /// A silo sets how much of its capacity is reserved for pages of sparse segments, which allocations then cannot take.
@@ -59,40 +59,40 @@ internal sealed record ReserveSparse(SiloId Silo, Incarnation Incarnation, ulong
 /// that another replica holds in sync, and gets no new ones. Shards that nobody else holds stay with it: they are out
 /// of reach, not yet lost. Only if that is its incarnation.
 /// </summary>
-public sealed record Suspect(SiloId Silo, Incarnation Incarnation) : Command;
+internal sealed record Suspect(SiloId Silo, Incarnation Incarnation) : Command;
 
 /// <summary>
 /// The failure detector misses all of these incarnations at the same time. Each is suspected, and none of them counts
 /// as one that could go on without the others: what only they hold stays with them, whoever of them is heard first.
 /// Incarnations that are over already are passed over.
 /// </summary>
-public sealed record SuspectTogether(IReadOnlyList<SiloLife> Silos) : Command;
+internal sealed record SuspectTogether(IReadOnlyList<SiloLife> Silos) : Command;
 
 /// <summary>An incarnation of a silo.</summary>
-public readonly record struct SiloLife(SiloId Silo, Incarnation Incarnation);
+internal readonly record struct SiloLife(SiloId Silo, Incarnation Incarnation);
 
 /// <summary>A silo that was suspected is heard again: it gets shards again, from the start.</summary>
-public sealed record Resume(SiloId Silo, Incarnation Incarnation) : Command;
+internal sealed record Resume(SiloId Silo, Incarnation Incarnation) : Command;
 
 /// <summary>
 /// An operator empties a silo (or, <paramref name="On"/> false, thinks better of it). When it holds no shard any more
 /// it has left.
 /// </summary>
-public sealed record Drain(SiloId Silo, bool On) : Command;
+internal sealed record Drain(SiloId Silo, bool On) : Command;
 
 /// <summary>
 /// A learner has copied everything that the shard's lead held at this epoch, and may be read from now on.
 /// </summary>
-public sealed record CaughtUp(SiloId Silo, Incarnation Incarnation, ShardId Shard, uint Epoch) : Command;
+internal sealed record CaughtUp(SiloId Silo, Incarnation Incarnation, ShardId Shard, uint Epoch) : Command;
 
 /// <summary>
 /// The copies of segments that don't ask for a number, 1 to 5, and whether those of segments that don't say lie in
 /// different racks.
 /// </summary>
-public sealed record Configure(byte Copies, bool AcrossRacks = false) : Command;
+internal sealed record Configure(byte Copies, bool AcrossRacks = false) : Command;
 
 /// <summary>A client process opens a session; idempotent by the nonce that it drew.</summary>
-public sealed record OpenSession(UInt128 Nonce, string Tenant, string ClientName, int LeaseMs) : Command
+internal sealed record OpenSession(UInt128 Nonce, string Tenant, string ClientName, int LeaseMs) : Command
 {
     /// <summary>
     /// Whose key opened it: the silo says so that it came to. The session and what it makes are that tenant's.
@@ -101,7 +101,7 @@ public sealed record OpenSession(UInt128 Nonce, string Tenant, string ClientName
 }
 
 /// <summary>A client ends its session: its anonymous memory is freed, its tokens released.</summary>
-public sealed record CloseSession(SessionId Session) : Command
+internal sealed record CloseSession(SessionId Session) : Command
 {
     /// <summary>Whether another client closes it, so that its program may still use its memory.</summary>
     internal bool IsForced { get; init; }
@@ -112,14 +112,14 @@ public sealed record CloseSession(SessionId Session) : Command
 /// <summary>
 /// The lease ended, as the lease table saw it at this renewal counter. Proposed by the council's own clock only.
 /// </summary>
-public sealed record Expire(SessionId Session, ulong RenewalCounter) : Command;
+internal sealed record Expire(SessionId Session, ulong RenewalCounter) : Command;
 
 /// <summary>
 /// Creates a segment. <paramref name="Key"/> zero: anonymous, owned by the session. <paramref name="Copies"/> 0: as the
 /// cluster is configured.
 /// <paramref name="Silos"/> empty: spread by the ring; else one copy on each of them.
 /// </summary>
-public sealed record Allocate(SessionId Session, UInt128 Key, long Size, byte Copies, SegmentFlags Flags, SiloSet Silos)
+internal sealed record Allocate(SessionId Session, UInt128 Key, long Size, byte Copies, SegmentFlags Flags, SiloSet Silos)
     : Command
 {
     /// <inheritdoc/>
@@ -129,7 +129,7 @@ public sealed record Allocate(SessionId Session, UInt128 Key, long Size, byte Co
 }
 
 /// <summary>Opens a named segment.</summary>
-public sealed record Open(SessionId Session, UInt128 Key, OpenMode Mode) : Command
+internal sealed record Open(SessionId Session, UInt128 Key, OpenMode Mode) : Command
 {
     /// <inheritdoc/>
     public override SessionId Speaker => Session;
@@ -138,21 +138,21 @@ public sealed record Open(SessionId Session, UInt128 Key, OpenMode Mode) : Comma
 }
 
 /// <summary>Gives back a named segment's write token, or a reader's place.</summary>
-public sealed record Close(SessionId Session, SegmentId Segment) : Command
+internal sealed record Close(SessionId Session, SegmentId Segment) : Command
 {
     /// <inheritdoc/>
     public override SessionId Speaker => Session;
 }
 
 /// <summary>Changes a segment's size; growth is charged, what is cut off is dropped.</summary>
-public sealed record Resize(SessionId Session, SegmentId Segment, long Size) : Command
+internal sealed record Resize(SessionId Session, SegmentId Segment, long Size) : Command
 {
     /// <inheritdoc/>
     public override SessionId Speaker => Session;
 }
 
 /// <summary>Gives whole extents of an anonymous segment back to the silos, or charges them again.</summary>
-public sealed record ChargeExtents(SessionId Session, SegmentId Segment, long FirstExtent, int Count, bool Charged)
+internal sealed record ChargeExtents(SessionId Session, SegmentId Segment, long FirstExtent, int Count, bool Charged)
     : Command
 {
     /// <inheritdoc/>
@@ -163,14 +163,14 @@ public sealed record ChargeExtents(SessionId Session, SegmentId Segment, long Fi
 /// Frees a segment by id (anonymous: its owner only) or, id 0, by key: anyone, session 0 (an operator) included, when
 /// no one else has it open (see <see cref="CouncilMachine.Objection"/>).
 /// </summary>
-public sealed record Free(SessionId Session, SegmentId Segment, UInt128 Key) : Command
+internal sealed record Free(SessionId Session, SegmentId Segment, UInt128 Key) : Command
 {
     /// <inheritdoc/>
     public override SessionId Speaker => Session;
 }
 
 /// <summary>How a named segment is opened.</summary>
-public enum OpenMode : byte
+internal enum OpenMode : byte
 {
     /// <summary>Read-only.</summary>
     Read = 0,
@@ -186,19 +186,19 @@ public enum OpenMode : byte
 /// <param name="Error">None when it was done.</param>
 /// <param name="Message">What a person should read, empty when it was done.</param>
 /// <param name="Decree">The decree in which it was decided.</param>
-public record Result(RumError Error, string Message, ulong Decree);
+internal record Result(RumError Error, string Message, ulong Decree);
 
 /// <summary>Answers <see cref="OpenSession"/>.</summary>
-public sealed record SessionResult(RumError Error, string Message, ulong Decree, SessionId Session, int LeaseMs)
+internal sealed record SessionResult(RumError Error, string Message, ulong Decree, SessionId Session, int LeaseMs)
     : Result(Error, Message, Decree);
 
 /// <summary>Answers <see cref="Join"/>.</summary>
-public sealed record JoinResult(RumError Error, string Message, ulong Decree, SiloId Silo)
+internal sealed record JoinResult(RumError Error, string Message, ulong Decree, SiloId Silo)
     : Result(Error, Message, Decree);
 
 /// <summary>Answers <see cref="Allocate"/>, <see cref="Open"/> and <see cref="Resize"/>.</summary>
 /// <param name="Token">The write token, 0 when opened read-only.</param>
-public sealed record SegmentResult(
+internal sealed record SegmentResult(
     RumError Error,
     string Message,
     ulong Decree,

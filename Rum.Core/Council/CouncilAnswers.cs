@@ -7,18 +7,18 @@ namespace Rum.Core.Council;
 /// <param name="Message">What a person should read, empty when it could.</param>
 /// <param name="Decree">The last decree applied.</param>
 /// <param name="ViewDecree">The decree of the newest view: fetch it when yours is older.</param>
-public record CouncilAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree)
+internal record CouncilAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree)
 {
     /// <summary>Whether the silo could not decode the request, as happens when it runs an older version.</summary>
     internal bool IsUnreadable => ReleasedWording.IsUnreadable(this);
 }
 
 /// <summary>Answers <see cref="CommandRequest"/>; the outcome stands in <paramref name="Result"/>.</summary>
-public sealed record CommandAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, Result Result)
+internal sealed record CommandAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, Result Result)
     : CouncilAnswer(Error, Message, Decree, ViewDecree);
 
 /// <summary>Answers <see cref="GetView"/>; null when there is none newer.</summary>
-public sealed record ViewAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, ClusterView? View)
+internal sealed record ViewAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, ClusterView? View)
     : CouncilAnswer(Error, Message, Decree, ViewDecree)
 {
     /// <summary>Instead of the view, what has changed since the one that the asker has.</summary>
@@ -31,7 +31,7 @@ public sealed record ViewAnswer(RumError Error, string Message, ulong Decree, ul
 }
 
 /// <summary>Answers <see cref="GetDrops"/>, oldest first; <paramref name="More"/>: there are others behind.</summary>
-public sealed record DropsAnswer(
+internal sealed record DropsAnswer(
     RumError Error,
     string Message,
     ulong Decree,
@@ -42,7 +42,7 @@ public sealed record DropsAnswer(
 
 /// <summary>Answers <see cref="SiloHeartbeat"/>.</summary>
 /// <param name="LastDrop">Sequence of the newest drop that waits for this silo, 0 for none.</param>
-public sealed record SiloHeartbeatAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, ulong LastDrop)
+internal sealed record SiloHeartbeatAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, ulong LastDrop)
     : CouncilAnswer(Error, Message, Decree, ViewDecree)
 {
     /// <summary>The last decree that changed a snapshot, 0 for none.</summary>
@@ -59,11 +59,11 @@ public sealed record SiloHeartbeatAnswer(RumError Error, string Message, ulong D
 }
 
 /// <summary>Answers <see cref="Describe"/>.</summary>
-public sealed record StatusAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, ClusterStatus Status)
+internal sealed record StatusAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, ClusterStatus Status)
     : CouncilAnswer(Error, Message, Decree, ViewDecree);
 
 /// <summary>Answers <see cref="ListSegments"/>.</summary>
-public sealed record SegmentsAnswer(
+internal sealed record SegmentsAnswer(
     RumError Error,
     string Message,
     ulong Decree,
@@ -73,7 +73,7 @@ public sealed record SegmentsAnswer(
 ) : CouncilAnswer(Error, Message, Decree, ViewDecree);
 
 /// <summary>Answers <see cref="ShowSegment"/>; null with NotFound.</summary>
-public sealed record SegmentAnswer(
+internal sealed record SegmentAnswer(
     RumError Error,
     string Message,
     ulong Decree,
@@ -82,7 +82,7 @@ public sealed record SegmentAnswer(
 ) : CouncilAnswer(Error, Message, Decree, ViewDecree);
 
 /// <summary>Answers <see cref="ListSessions"/>.</summary>
-public sealed record SessionsAnswer(
+internal sealed record SessionsAnswer(
     RumError Error,
     string Message,
     ulong Decree,
@@ -103,7 +103,7 @@ public sealed record SessionsAnswer(
 /// <param name="Freed">The whole segment is gone and its id never comes back; the page range is then without
 /// meaning.</param>
 /// <param name="Bytes">What the ledger of this silo gets back.</param>
-public readonly record struct Drop(
+internal readonly record struct Drop(
     ulong Sequence,
     SegmentId Segment,
     long FirstPage,
@@ -133,7 +133,7 @@ public readonly record struct Drop(
 /// Answers <see cref="RenewLeases"/> and <see cref="JudgeLeases"/>, in their order: the renewal counter of each
 /// session, 0 for none.
 /// </summary>
-public sealed record LeasesAnswer(
+internal sealed record LeasesAnswer(
     RumError Error,
     string Message,
     ulong Decree,
@@ -144,7 +144,7 @@ public sealed record LeasesAnswer(
 /// <summary>
 /// Answers <see cref="ListSilent"/>; <paramref name="GraceMs"/>: how long beyond its lease a session is kept at most.
 /// </summary>
-public sealed record SilentAnswer(
+internal sealed record SilentAnswer(
     RumError Error,
     string Message,
     ulong Decree,
@@ -157,4 +157,4 @@ public sealed record SilentAnswer(
 /// A session that is kept beyond its lease: how long nothing was heard of it, and the bytes that are charged for its
 /// anonymous memory.
 /// </summary>
-public readonly record struct SilentSession(SessionId Session, long SilentMs, long Bytes);
+internal readonly record struct SilentSession(SessionId Session, long SilentMs, long Bytes);

@@ -3,7 +3,7 @@ using Rum.Core.Council.Machine;
 namespace Rum.Core.Council;
 
 // Requests that only read.
-public sealed partial class CouncilMachine
+internal sealed partial class CouncilMachine
 {
     /// <inheritdoc cref="DropQueues.DropsMax"/>
     public const int DropsMax = DropQueues.DropsMax;

@@ -5,7 +5,7 @@ namespace Rum.Core.Council;
 
 // The state as bytes. What follows from the rest (ledger sums, held extents, targets, indexes) isn't written but
 // computed again.
-public sealed partial class CouncilMachine
+internal sealed partial class CouncilMachine
 {
     /// <summary>The optional sections that a checkpoint of this state needs.</summary>
     internal CheckpointSections Sections =>

@@ -7,7 +7,7 @@ namespace Rum.Core.Council;
 /// same commands in the same order give the same state and the same results, so a log of <see cref="Proposal"/>s is all
 /// that must be durable. Owned by one thread. It only hands each command to the part that it is for.
 /// </summary>
-public sealed partial class CouncilMachine
+internal sealed partial class CouncilMachine
 {
     /// <inheritdoc cref="CouncilLimits.NameMax"/>
     public const int NameMax = CouncilLimits.NameMax;

@@ -5,7 +5,7 @@ namespace Rum.Core.Council;
 /// three (or five, where that is allowed and they are there). A member that is away for long gives way to a candidate
 /// that follows closely, one that is to leave to whoever is there; any other member that answers keeps its seat.
 /// </summary>
-public static class CouncilPlan
+internal static class CouncilPlan
 {
     /// <summary>The council to propose, or null to leave it as it is.</summary>
     /// <param name="council">In force.</param>

@@ -4,7 +4,7 @@ namespace Rum.Core.Council;
 // answer them.
 
 /// <summary>A request to the council.</summary>
-public abstract record CouncilRequest
+internal abstract record CouncilRequest
 {
     /// <summary>
     /// What to ask instead when a 0.1 silo cannot decode this request; null if there is no such form.
@@ -15,7 +15,7 @@ public abstract record CouncilRequest
 /// <summary>
 /// A command to be decided; all other requests only read. <see cref="Expire"/> is the council's own and doesn't travel.
 /// </summary>
-public sealed record CommandRequest(RequestId Id, Command Command) : CouncilRequest
+internal sealed record CommandRequest(RequestId Id, Command Command) : CouncilRequest
 {
     /// <summary>
     /// Whether a grain has carried it already: the silo that receives it decides it, or says who does, and carries it
@@ -32,7 +32,7 @@ public sealed record CommandRequest(RequestId Id, Command Command) : CouncilRequ
 /// <paramref name="Session"/> (0: whoever has none) has ended: by a view from after its end a client would reach silos
 /// that never heard that its memory was freed, and read zeros there.
 /// </summary>
-public sealed record GetView(ulong IfNewerThan, SessionId Session = default) : CouncilRequest
+internal sealed record GetView(ulong IfNewerThan, SessionId Session = default) : CouncilRequest
 {
     /// <summary>Whether the asker still has that view, so that <see cref="ViewAnswer.Change"/> is enough.</summary>
     public bool Changes { get; init; }
@@ -44,14 +44,14 @@ public sealed record GetView(ulong IfNewerThan, SessionId Session = default) : C
 /// <summary>
 /// A silo asks what it has to drop, behind the sequence that it has dropped. Answered by <see cref="DropsAnswer"/>.
 /// </summary>
-public sealed record GetDrops(SiloId Silo, Incarnation Incarnation, ulong After) : CouncilRequest;
+internal sealed record GetDrops(SiloId Silo, Incarnation Incarnation, ulong After) : CouncilRequest;
 
 /// <summary>
 /// A silo asks which of the segments that it has something of were freed: a client that doesn't know yet that its
 /// session is over may have written to one in an incarnation of the silo that was never told to drop it. Answered by
 /// <see cref="DropsAnswer"/>, whose drops have the sequence 0: nothing to confirm.
 /// </summary>
-public sealed record Audit(IReadOnlyList<SegmentId> Segments) : CouncilRequest;
+internal sealed record Audit(IReadOnlyList<SegmentId> Segments) : CouncilRequest;
 
 /// <summary>
 /// A silo asks which of the extents that it has pages of lie behind the end of their segments, or were given back: what
@@ -59,15 +59,15 @@ public sealed record Audit(IReadOnlyList<SegmentId> Segments) : CouncilRequest;
 /// Answered by <see cref="DropsAnswer"/>, whose drops have the sequence 0 and mean what the silo had when it asked: an
 /// extent may be in use again since.
 /// </summary>
-public sealed record AuditExtents(IReadOnlyList<ExtentId> Extents) : CouncilRequest;
+internal sealed record AuditExtents(IReadOnlyList<ExtentId> Extents) : CouncilRequest;
 
 /// <summary>An extent of a segment.</summary>
-public readonly record struct ExtentId(SegmentId Segment, uint Extent);
+internal readonly record struct ExtentId(SegmentId Segment, uint Extent);
 
 /// <summary>
 /// A client renews its lease. Answered by a plain <see cref="CouncilAnswer"/>: None or SessionExpired.
 /// </summary>
-public sealed record Heartbeat(SessionId Session) : CouncilRequest
+internal sealed record Heartbeat(SessionId Session) : CouncilRequest
 {
     /// <summary>What the program reports about itself. Silos before 0.3 refuse a heartbeat that has it.</summary>
     internal ProgramStatus? Status { get; init; }
@@ -77,7 +77,7 @@ public sealed record Heartbeat(SessionId Session) : CouncilRequest
 /// A silo renews the leases of sessions that it heard of, at most <see cref="LeaseMark.BatchMax"/>. Answered by
 /// <see cref="LeasesAnswer"/>: each one's renewal counter, 0 for sessions that have ended.
 /// </summary>
-public sealed record RenewLeases(IReadOnlyList<SessionId> Sessions) : CouncilRequest;
+internal sealed record RenewLeases(IReadOnlyList<SessionId> Sessions) : CouncilRequest;
 
 /// <summary>
 /// Proposes the expiry of those sessions that were not renewed since the counter was seen and whose lease is over, at
@@ -85,10 +85,10 @@ public sealed record RenewLeases(IReadOnlyList<SessionId> Sessions) : CouncilReq
 /// <see cref="LeaseMark.BatchMax"/>. The council's own clock judges, so who has heard nothing for its own reasons ends
 /// nobody. Answered as <see cref="RenewLeases"/>.
 /// </summary>
-public sealed record JudgeLeases(IReadOnlyList<LeaseMark> Marks) : CouncilRequest;
+internal sealed record JudgeLeases(IReadOnlyList<LeaseMark> Marks) : CouncilRequest;
 
 /// <summary>A lease as somebody saw it.</summary>
-public readonly record struct LeaseMark(SessionId Session, ulong Counter)
+internal readonly record struct LeaseMark(SessionId Session, ulong Counter)
 {
     /// <summary>So many fit into one request.</summary>
     public const int BatchMax = 200;
@@ -98,7 +98,7 @@ public readonly record struct LeaseMark(SessionId Session, ulong Counter)
 /// A silo says that it lives and which view it serves. Answered by <see cref="SiloHeartbeatAnswer"/>; StaleView: that
 /// incarnation was replaced.
 /// </summary>
-public sealed record SiloHeartbeat(SiloId Silo, Incarnation Incarnation, ulong ViewDecree) : CouncilRequest
+internal sealed record SiloHeartbeat(SiloId Silo, Incarnation Incarnation, ulong ViewDecree) : CouncilRequest
 {
     /// <summary>
     /// What the silo reports about itself; null from a 0.1 silo. The leader notes it before the join too.
@@ -113,10 +113,10 @@ public sealed record SiloHeartbeat(SiloId Silo, Incarnation Incarnation, ulong V
 /// (<see cref="Sessions.SilenceTable.Probe"/>). A hint: it removes nobody by itself. Answered by a plain
 /// <see cref="CouncilAnswer"/>: None, or StaleView when that incarnation is not in the cluster.
 /// </summary>
-public sealed record DoubtSilo(SiloId Silo, Incarnation Incarnation) : CouncilRequest;
+internal sealed record DoubtSilo(SiloId Silo, Incarnation Incarnation) : CouncilRequest;
 
 /// <summary>The cluster's status as data. Answered by <see cref="StatusAnswer"/>.</summary>
-public sealed record Describe : CouncilRequest
+internal sealed record Describe : CouncilRequest
 {
     /// <summary>Whether the client can decode <see cref="ClusterStatus.Details"/>.</summary>
     internal bool WithDetails { get; init; } = true;
@@ -135,7 +135,7 @@ public sealed record Describe : CouncilRequest
 }
 
 /// <summary>Segments in the order of their ids, behind one of them. Answered by <see cref="SegmentsAnswer"/>.</summary>
-public sealed record ListSegments(SegmentId After, int Max) : CouncilRequest
+internal sealed record ListSegments(SegmentId After, int Max) : CouncilRequest
 {
     /// <summary>Asks for <see cref="SegmentInfo.Tag"/> and <see cref="SegmentInfo.Tenant"/> too.</summary>
     internal bool WithTags { get; init; }
@@ -151,7 +151,7 @@ public sealed record ListSegments(SegmentId After, int Max) : CouncilRequest
 /// One segment, by key or, key zero, by id. A key is looked up as the tenant in <paramref name="Segment"/> sees it, if
 /// there is one. Answered by <see cref="SegmentAnswer"/>.
 /// </summary>
-public sealed record ShowSegment(UInt128 Key, SegmentId Segment) : CouncilRequest
+internal sealed record ShowSegment(UInt128 Key, SegmentId Segment) : CouncilRequest
 {
     /// <summary>Asks for <see cref="SegmentInfo.Tag"/> and <see cref="SegmentInfo.Tenant"/> too.</summary>
     internal bool WithTags { get; init; }
@@ -160,16 +160,16 @@ public sealed record ShowSegment(UInt128 Key, SegmentId Segment) : CouncilReques
 }
 
 /// <summary>Sessions in the order of their ids, behind one of them. Answered by <see cref="SessionsAnswer"/>.</summary>
-public sealed record ListSessions(SessionId After, int Max) : CouncilRequest;
+internal sealed record ListSessions(SessionId After, int Max) : CouncilRequest;
 
 /// <summary>
 /// The view that the asked silo serves, whoever leads, and also where nobody does. Answered by
 /// <see cref="ViewAnswer"/>; null: it has none yet.
 /// </summary>
-public sealed record GetServedView : CouncilRequest;
+internal sealed record GetServedView : CouncilRequest;
 
 /// <summary>
 /// The sessions whose lease is over and that are kept all the same, the longest silence first. Answered by
 /// <see cref="SilentAnswer"/>.
 /// </summary>
-public sealed record ListSilent : CouncilRequest;
+internal sealed record ListSilent : CouncilRequest;

@@ -7,7 +7,7 @@ namespace Rum.Core.Council;
 /// The whole state of a <see cref="CouncilMachine"/> as bytes: what a checkpoint holds. Equal states give equal bytes.
 /// Versioned here, checksummed by the store.
 /// </summary>
-public static class CouncilSnapshot
+internal static class CouncilSnapshot
 {
     private const uint Magic = 0x534D5552; // "RUMS"
 

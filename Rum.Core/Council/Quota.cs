@@ -5,7 +5,7 @@ namespace Rum.Core.Council;
 /// count with their size, written or not: no more of them can ever lie in the silos.</param>
 /// <param name="Sessions">Programs at the same time.</param>
 /// <param name="Segments">Segments, named and anonymous.</param>
-public readonly record struct Quota(long Bytes, long Sessions, long Segments)
+internal readonly record struct Quota(long Bytes, long Sessions, long Segments)
 {
     /// <summary>Where there is no limit.</summary>
     public const long None = long.MaxValue;
@@ -20,10 +20,10 @@ public readonly record struct Quota(long Bytes, long Sessions, long Segments)
 /// <summary>An operator says what a tenant may have at most. What it has already stays.</summary>
 /// <param name="Tenant">Its name, as in its key.</param>
 /// <param name="Limits">The limits; unlimited: it is one without a quota again.</param>
-public sealed record SetQuota(string Tenant, Quota Limits) : Command;
+internal sealed record SetQuota(string Tenant, Quota Limits) : Command;
 
 /// <summary>A tenant that has a quota.</summary>
 /// <param name="Tenant">Its name.</param>
 /// <param name="Limits">What it may have.</param>
 /// <param name="Used">What it has.</param>
-public sealed record TenantStatus(string Tenant, Quota Limits, Quota Used);
+internal sealed record TenantStatus(string Tenant, Quota Limits, Quota Used);

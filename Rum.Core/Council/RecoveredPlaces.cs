@@ -3,7 +3,7 @@ namespace Rum.Core.Council;
 /// <summary>
 /// What silos still know of decrees that a recovered council lacks: who they are, and which shards each of them holds.
 /// </summary>
-public static class RecoveredPlaces
+internal static class RecoveredPlaces
 {
     /// <summary>
     /// This state with silos and shards as a later view of the same generation has them. Shards that moved since would

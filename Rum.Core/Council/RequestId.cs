@@ -5,11 +5,11 @@ namespace Rum.Core.Council;
 /// counter from it. A new request in a slot raises its counter, also one that asks again after
 /// <see cref="RumError.Pending"/>. Session 0: the command is idempotent by itself.
 /// </summary>
-public readonly record struct RequestId(SessionId Session, uint Slot, uint Counter)
+internal readonly record struct RequestId(SessionId Session, uint Slot, uint Counter)
 {
     /// <summary>Slots of a session: as many commands may be outstanding.</summary>
     public const int MaxSlots = 64;
 }
 
 /// <summary>What the log keeps of a command: a decree is a batch of these.</summary>
-public sealed record Proposal(RequestId Request, Command Command);
+internal sealed record Proposal(RequestId Request, Command Command);

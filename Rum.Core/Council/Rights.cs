@@ -4,7 +4,7 @@ namespace Rum.Core.Council;
 /// Who may ask what of the council, judged by the silo that a request comes to. Whose segment it is about the state
 /// machine judges, which knows them.
 /// </summary>
-public static class Rights
+internal static class Rights
 {
     /// <summary>Why a request is refused, null where it isn't.</summary>
     public static string? Objection(KeyOwner asker, CouncilRequest request)

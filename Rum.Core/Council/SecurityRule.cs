@@ -1,7 +1,7 @@
 namespace Rum.Core.Council;
 
 /// <summary>What silos with keys do with who has none, as the council has decreed it for all of them.</summary>
-public enum SecurityRule : byte
+internal enum SecurityRule : byte
 {
     /// <summary>Nothing was decreed: as each of them was started.</summary>
     AsStarted,
@@ -17,4 +17,4 @@ public enum SecurityRule : byte
 }
 
 /// <summary>An operator says what silos with keys do with who has none.</summary>
-public sealed record Secure(SecurityRule Rule) : Command;
+internal sealed record Secure(SecurityRule Rule) : Command;

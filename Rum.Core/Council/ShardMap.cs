@@ -6,7 +6,7 @@ namespace Rum.Core.Council;
 /// A <see cref="ClusterView"/> laid out for the hot path: from page to replica by two array reads, without allocation.
 /// Immutable; any thread.
 /// </summary>
-public sealed class ShardMap
+internal sealed class ShardMap
 {
     private readonly ShardPlace[] _places;
     private readonly ReplicaPlace[] _replicas;
@@ -94,7 +94,7 @@ public sealed class ShardMap
 /// <param name="Silo">The silo, 0 for none.</param>
 /// <param name="Incarnation">Its incarnation.</param>
 /// <param name="Member">Its index in <see cref="ClusterView.Members"/>, -1 for none.</param>
-public readonly record struct ShardPlace(uint Epoch, ShardState State, SiloId Silo, Incarnation Incarnation, int Member)
+internal readonly record struct ShardPlace(uint Epoch, ShardState State, SiloId Silo, Incarnation Incarnation, int Member)
 {
     internal int First { get; init; }
 
@@ -108,4 +108,4 @@ public readonly record struct ShardPlace(uint Epoch, ShardState State, SiloId Si
 /// <summary>A replica of a shard.</summary>
 /// <param name="Incarnation">The incarnation of the silo.</param>
 /// <param name="Member">The silo's index in <see cref="ClusterView.Members"/>, -1 for none.</param>
-public readonly record struct ReplicaPlace(Incarnation Incarnation, short Member);
+internal readonly record struct ReplicaPlace(Incarnation Incarnation, short Member);

@@ -3,7 +3,7 @@ namespace Rum.Core.Council;
 // Snapshots, as the council knows them: commands, questions, answers. The pages never pass through it.
 
 /// <summary>A command about snapshots or a restore: it goes to the council directly on every plane.</summary>
-public abstract record SnapshotCommand : Command;
+internal abstract record SnapshotCommand : Command;
 
 /// <summary>
 /// A snapshot shall be made. Only one is under way at a time. The same name and time again changes nothing. An empty
@@ -11,7 +11,7 @@ public abstract record SnapshotCommand : Command;
 /// </summary>
 /// <param name="Name">Its name, unlike those of other snapshots.</param>
 /// <param name="TimeMs">When it was asked for, Unix time in milliseconds.</param>
-public sealed record BeginSnapshot(string Name, long TimeMs) : SnapshotCommand;
+internal sealed record BeginSnapshot(string Name, long TimeMs) : SnapshotCommand;
 
 /// <summary>
 /// All silos have marked their tables: the cut is made. What it holds are the named segments as of now, so only if none
@@ -22,18 +22,18 @@ public sealed record BeginSnapshot(string Name, long TimeMs) : SnapshotCommand;
 /// <param name="AsOf">A decree that was decided before any silo marked its tables.</param>
 /// <param name="ViewDecree">The view under which they did.</param>
 /// <param name="HeldUs">Microseconds from the first silo's hold to the last one's release.</param>
-public sealed record CutSnapshot(ulong Snapshot, ulong Cut, ulong AsOf, ulong ViewDecree, uint HeldUs)
+internal sealed record CutSnapshot(ulong Snapshot, ulong Cut, ulong AsOf, ulong ViewDecree, uint HeldUs)
     : SnapshotCommand;
 
 /// <summary>A silo has its part of a snapshot on its disk. When all have, it is complete.</summary>
-public sealed record SavedSnapshot(ulong Snapshot, SiloId Silo, Incarnation Incarnation, long Pages, long Bytes)
+internal sealed record SavedSnapshot(ulong Snapshot, SiloId Silo, Incarnation Incarnation, long Pages, long Bytes)
     : SnapshotCommand;
 
 /// <summary>A snapshot that is under way comes to nothing. What was written of it is removed.</summary>
-public sealed record FailSnapshot(ulong Snapshot, string Reason) : SnapshotCommand;
+internal sealed record FailSnapshot(ulong Snapshot, string Reason) : SnapshotCommand;
 
 /// <summary>A snapshot isn't wanted any more; its files are removed.</summary>
-public sealed record DeleteSnapshot(ulong Snapshot) : SnapshotCommand;
+internal sealed record DeleteSnapshot(ulong Snapshot) : SnapshotCommand;
 
 /// <summary>
 /// The cluster's memory begins a new life: sessions end, and frames of before are refused. Refused while there are
@@ -41,7 +41,7 @@ public sealed record DeleteSnapshot(ulong Snapshot) : SnapshotCommand;
 /// </summary>
 /// <param name="GiveUp">Whether open sessions are ended.</param>
 /// <param name="Before">How many restores there were when this was asked for: it is done once.</param>
-public sealed record BeginRestore(bool GiveUp, uint Before) : SnapshotCommand;
+internal sealed record BeginRestore(bool GiveUp, uint Before) : SnapshotCommand;
 
 /// <summary>
 /// A session begins to restore a snapshot. Nobody else can open the segments that it makes, or finds them by their
@@ -53,7 +53,7 @@ public sealed record BeginRestore(bool GiveUp, uint Before) : SnapshotCommand;
 /// <param name="TimeMs">When it begins, Unix time in milliseconds.</param>
 /// <param name="Replaces">Whether there may be segments with the same keys: they stay as they are until then, and are
 /// freed by it.</param>
-public sealed record OpenRestore(SessionId Session, string Snapshot, long TimeMs, bool Replaces) : SnapshotCommand
+internal sealed record OpenRestore(SessionId Session, string Snapshot, long TimeMs, bool Replaces) : SnapshotCommand
 {
     /// <inheritdoc/>
     public override SessionId Speaker => Session;
@@ -63,7 +63,7 @@ public sealed record OpenRestore(SessionId Session, string Snapshot, long TimeMs
 /// Makes a segment of the session's restore, open for writing, as the allocation says. Answered by
 /// <see cref="SegmentResult"/>.
 /// </summary>
-public sealed record RestoreSegment(Allocate Segment) : SnapshotCommand
+internal sealed record RestoreSegment(Allocate Segment) : SnapshotCommand
 {
     /// <summary>Whose it was, and is again.</summary>
     public KeyOwner Owner { get; init; }
@@ -75,7 +75,7 @@ public sealed record RestoreSegment(Allocate Segment) : SnapshotCommand
 }
 
 /// <summary>How much of the session's restore is done, for those who ask for its segments.</summary>
-public sealed record ReportRestore(SessionId Session, byte Percent) : SnapshotCommand
+internal sealed record ReportRestore(SessionId Session, byte Percent) : SnapshotCommand
 {
     /// <inheritdoc/>
     public override SessionId Speaker => Session;
@@ -85,14 +85,14 @@ public sealed record ReportRestore(SessionId Session, byte Percent) : SnapshotCo
 /// All segments of the session's restore are whole: they are found from now on, closed. Those that had their keys are
 /// freed, and the sessions that had them open are closed. Below feature level 2, all other sessions are.
 /// </summary>
-public sealed record CommitRestore(SessionId Session) : SnapshotCommand
+internal sealed record CommitRestore(SessionId Session) : SnapshotCommand
 {
     /// <inheritdoc/>
     public override SessionId Speaker => Session;
 }
 
 /// <summary>How far a snapshot is.</summary>
-public enum SnapshotState : byte
+internal enum SnapshotState : byte
 {
     /// <summary>Asked for; the silos are being led to a cut.</summary>
     Cutting = 0,
@@ -114,7 +114,7 @@ public enum SnapshotState : byte
 /// <param name="Saved">Whether it has.</param>
 /// <param name="Pages">Pages in its file.</param>
 /// <param name="Bytes">Bytes of its file.</param>
-public sealed record SnapshotPart(SiloId Silo, string Name, int Shards, bool Saved, long Pages, long Bytes);
+internal sealed record SnapshotPart(SiloId Silo, string Name, int Shards, bool Saved, long Pages, long Bytes);
 
 /// <summary>A snapshot in a list.</summary>
 /// <param name="Id">Its number.</param>
@@ -127,7 +127,7 @@ public sealed record SnapshotPart(SiloId Silo, string Name, int Shards, bool Sav
 /// <param name="SegmentBytes">Their sizes together.</param>
 /// <param name="LostShards">Shards of theirs that were lost already.</param>
 /// <param name="Parts">Who saves it.</param>
-public sealed record SnapshotInfo(
+internal sealed record SnapshotInfo(
     ulong Id,
     string Name,
     long TimeMs,
@@ -148,7 +148,7 @@ public sealed record SnapshotInfo(
 }
 
 /// <summary>A named segment in a snapshot.</summary>
-public readonly record struct SnapshotSegment(
+internal readonly record struct SnapshotSegment(
     SegmentId Id,
     UInt128 Key,
     long Size,
@@ -165,15 +165,15 @@ public readonly record struct SnapshotSegment(
 }
 
 /// <summary>All snapshots. Answered by <see cref="SnapshotsAnswer"/>.</summary>
-public sealed record ListSnapshots : CouncilRequest;
+internal sealed record ListSnapshots : CouncilRequest;
 
 /// <summary>
 /// What a silo has to save of a snapshot, segments behind one of them. Answered by <see cref="SnapshotDutyAnswer"/>.
 /// </summary>
-public sealed record GetSnapshotDuty(ulong Snapshot, SiloId Silo, SegmentId After) : CouncilRequest;
+internal sealed record GetSnapshotDuty(ulong Snapshot, SiloId Silo, SegmentId After) : CouncilRequest;
 
 /// <summary>Answers <see cref="ListSnapshots"/>, oldest first.</summary>
-public sealed record SnapshotsAnswer(
+internal sealed record SnapshotsAnswer(
     RumError Error,
     string Message,
     ulong Decree,
@@ -185,7 +185,7 @@ public sealed record SnapshotsAnswer(
 /// Answers <see cref="GetSnapshotDuty"/>: segments by id, those of its shards that the silo saves, all shards that were
 /// lost.
 /// </summary>
-public sealed record SnapshotDutyAnswer(
+internal sealed record SnapshotDutyAnswer(
     RumError Error,
     string Message,
     ulong Decree,

@@ -10,7 +10,7 @@ namespace Rum.Core.Council;
 /// <param name="Members">Those that are new or others, ordered by id; none ever goes.</param>
 /// <param name="ShardCount">How many shards there are now, no fewer than before.</param>
 /// <param name="Shards">Those that are new or others, ordered by number.</param>
-public sealed record ViewChange(
+internal sealed record ViewChange(
     uint Generation,
     ulong Since,
     ulong Decree,

@@ -10,7 +10,7 @@ public readonly record struct SegmentId(ulong Value)
 }
 
 /// <summary>A silo's number in the cluster, drawn by the council at its first join. 0 is no silo.</summary>
-public readonly record struct SiloId(ushort Value)
+internal readonly record struct SiloId(ushort Value)
 {
     /// <inheritdoc/>
     public override string ToString() => $"silo {Value}";
@@ -20,21 +20,21 @@ public readonly record struct SiloId(ushort Value)
 /// One incarnation of a silo process, drawn anew (random, non-zero) at each start and checked on every frame by both
 /// ends.
 /// </summary>
-public readonly record struct Incarnation(ulong Value)
+internal readonly record struct Incarnation(ulong Value)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Value:x16}";
 }
 
 /// <summary>A client's session, drawn by the council. 0 is no session.</summary>
-public readonly record struct SessionId(ulong Value)
+internal readonly record struct SessionId(ulong Value)
 {
     /// <inheritdoc/>
     public override string ToString() => $"session {Value}";
 }
 
 /// <summary>A shard: the unit in which extents are assigned to silos.</summary>
-public readonly record struct ShardId(ushort Value)
+internal readonly record struct ShardId(ushort Value)
 {
     /// <inheritdoc/>
     public override string ToString() => $"shard {Value}";
@@ -44,7 +44,7 @@ public readonly record struct ShardId(ushort Value)
 /// The version of a page: the writer's token, then its sequence. Ordered by token first; (0, 0) is a page never
 /// written. The image of one version never changes.
 /// </summary>
-public readonly record struct PageVersion(ulong Token, ulong Sequence) : IComparable<PageVersion>
+internal readonly record struct PageVersion(ulong Token, ulong Sequence) : IComparable<PageVersion>
 {
     /// <inheritdoc/>
     public int CompareTo(PageVersion other)

@@ -6,7 +6,7 @@ namespace Rum.Core;
 /// Those without one belong to nobody: they were made without a key, or by an operator.
 /// </summary>
 /// <param name="Value">0: silos, and who comes by a way that asks for no key.</param>
-public readonly record struct KeyOwner(uint Value)
+internal readonly record struct KeyOwner(uint Value)
 {
     /// <summary>Below are the numbers that the council counts: a trillion.</summary>
     public const int Shift = 40;

@@ -2,7 +2,7 @@ namespace Rum.Core;
 
 /// <summary>How a segment was created.</summary>
 [Flags]
-public enum SegmentFlags : ushort
+internal enum SegmentFlags : ushort
 {
     /// <summary>Named or anonymous as its key says, spread over the shards, charged.</summary>
     None = 0,

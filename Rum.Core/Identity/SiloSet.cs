@@ -1,7 +1,7 @@
 namespace Rum.Core;
 
 /// <summary>Up to five silos in an order, as one value. Empty: none in particular.</summary>
-public readonly record struct SiloSet(
+internal readonly record struct SiloSet(
     SiloId First,
     SiloId Second = default,
     SiloId Third = default,

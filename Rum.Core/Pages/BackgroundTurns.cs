@@ -7,7 +7,7 @@ namespace Rum.Core;
 /// copy, and no
 /// less often, whatever clients ask for. Time is an argument, nanoseconds of a monotonic clock. One thread.
 /// </summary>
-public sealed class BackgroundTurns
+internal sealed class BackgroundTurns
 {
     /// <summary>Pages of a piece while no client is near: what the first request of one may wait for.</summary>
     public const int PagesAlone = 16;

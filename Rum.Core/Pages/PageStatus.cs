@@ -1,7 +1,7 @@
 namespace Rum.Core;
 
 /// <summary>The outcome of one page operation on the data plane, as carried in answers.</summary>
-public enum PageStatus : ushort
+internal enum PageStatus : ushort
 {
     /// <summary>Done.</summary>
     Ok = 0,

@@ -7,7 +7,7 @@ namespace Rum.Core;
 /// (36 minutes); longer ones count in the last bucket. One thread adds; others may read while it does (each count by
 /// itself is right).
 /// </summary>
-public sealed class TimeHistogram
+internal sealed class TimeHistogram
 {
     private const int SubShift = 4;
     private const int Sub = 1 << SubShift;

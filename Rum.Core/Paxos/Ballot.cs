@@ -4,7 +4,7 @@ namespace Rum.Core.Paxos;
 /// A ballot: whose attempt to lead, and which. Ordered by round, then seat, so two seats never share one. (0, 0) is
 /// none.
 /// </summary>
-public readonly record struct Ballot(ulong Round, ulong Seat) : IComparable<Ballot>
+internal readonly record struct Ballot(ulong Round, ulong Seat) : IComparable<Ballot>
 {
     /// <inheritdoc/>
     public int CompareTo(Ballot other)

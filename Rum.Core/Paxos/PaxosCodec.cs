@@ -5,7 +5,7 @@ namespace Rum.Core.Paxos;
 /// <summary>
 /// A message with its sender, as it travels; <paramref name="Address"/> is where the sender takes answers.
 /// </summary>
-public sealed record PaxosEnvelope(
+internal sealed record PaxosEnvelope(
     Guid ClusterId,
     uint Generation,
     ulong From,
@@ -16,7 +16,7 @@ public sealed record PaxosEnvelope(
 );
 
 /// <summary>Messages and records as bytes. Readers believe nothing.</summary>
-public static class PaxosCodec
+internal static class PaxosCodec
 {
     /// <summary>The first byte of a message: no request to the council begins with it.</summary>
     public const byte Mark = 0x50;

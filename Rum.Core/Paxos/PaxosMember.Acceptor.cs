@@ -1,7 +1,7 @@
 namespace Rum.Core.Paxos;
 
 /// <content>Following: promising, accepting, and learning what others decided.</content>
-public sealed partial class PaxosMember
+internal sealed partial class PaxosMember
 {
     private void OnPrepare(ulong from, Prepare prepare)
     {

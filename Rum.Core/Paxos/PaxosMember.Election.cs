@@ -1,7 +1,7 @@
 namespace Rum.Core.Paxos;
 
 /// <content>Who leads: silence, canvass, ballot.</content>
-public sealed partial class PaxosMember
+internal sealed partial class PaxosMember
 {
     private readonly HashSet<ulong> _votes = [];
     private ulong _leader;

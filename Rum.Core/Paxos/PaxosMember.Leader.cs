@@ -1,7 +1,7 @@
 namespace Rum.Core.Paxos;
 
 /// <content>Leading: one decree outstanding, beats, and the confirmation that nobody else leads.</content>
-public sealed partial class PaxosMember
+internal sealed partial class PaxosMember
 {
     private Outstanding? _outstanding;
     private ulong _durable;

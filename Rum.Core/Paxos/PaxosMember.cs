@@ -15,7 +15,7 @@ namespace Rum.Core.Paxos;
 /// Source: L. Lamport, "Paxos Made Simple" (2001); one decree at a time makes a change of the council an ordinary
 /// decree.
 /// </remarks>
-public sealed partial class PaxosMember
+internal sealed partial class PaxosMember
 {
     private readonly Witnesses _witnesses;
     private readonly DecreeLog _log;

@@ -4,7 +4,7 @@ namespace Rum.Core.Paxos;
 /// The four judgements on which safety rests, by themselves, so that a test can put a wrong one in their place and see
 /// it caught.
 /// </summary>
-public class PaxosRules
+internal class PaxosRules
 {
     /// <summary>Whether a ballot may be promised.</summary>
     public virtual bool MayPromise(Ballot promised, Ballot asked) => asked >= promised;
@@ -29,7 +29,7 @@ public class PaxosRules
 }
 
 /// <summary>Times and sizes of a member. Nanoseconds and bytes.</summary>
-public sealed record PaxosOptions
+internal sealed record PaxosOptions
 {
     /// <summary>Between two beats of a leader.</summary>
     public long BeatNs { get; init; } = 100_000_000;
@@ -54,7 +54,7 @@ public sealed record PaxosOptions
 }
 
 /// <summary>What a member does.</summary>
-public enum PaxosRole : byte
+internal enum PaxosRole : byte
 {
     /// <summary>Votes, and learns what is decided.</summary>
     Following = 0,
@@ -72,7 +72,7 @@ public enum PaxosRole : byte
 /// <summary>
 /// What decrees are applied to. It names the council: decree n is decided by the council in force after n - 1.
 /// </summary>
-public interface IReplicated
+internal interface IReplicated
 {
     /// <summary>The seats in force now; empty while nothing was learned.</summary>
     IReadOnlyList<ulong> Council { get; }
@@ -91,4 +91,4 @@ public interface IReplicated
 /// <param name="To">The seat.</param>
 /// <param name="Message">What it says.</param>
 /// <param name="AfterSync">Whether the records written so far must be durable first.</param>
-public readonly record struct Outgoing(ulong To, PaxosMessage Message, bool AfterSync);
+internal readonly record struct Outgoing(ulong To, PaxosMessage Message, bool AfterSync);

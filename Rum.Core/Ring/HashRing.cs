@@ -7,7 +7,7 @@ namespace Rum.Core.Ring;
 /// every silo and client builds the same one, whatever order it learned the nodes in.
 /// </summary>
 /// <remarks>Source: Karger et al., Consistent hashing and random trees, 1997.</remarks>
-public sealed class HashRing
+internal sealed class HashRing
 {
     /// <summary>Virtual nodes of the largest silo: this to twice this; of smaller ones in proportion.</summary>
     public const int PointsPerNode = 128;

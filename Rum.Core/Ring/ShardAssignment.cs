@@ -18,7 +18,7 @@ namespace Rum.Core.Ring;
 /// more moves, once.
 /// Source: Mirrokni, Thorup, Zadimoghaddam, Consistent hashing with bounded loads, 2018.
 /// </remarks>
-public static class ShardAssignment
+internal static class ShardAssignment
 {
     /// <summary>The load bound over the fair share, in percent.</summary>
     public const int MaxLoadPercent = 110;

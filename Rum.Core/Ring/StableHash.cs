@@ -1,7 +1,7 @@
 namespace Rum.Core.Ring;
 
 /// <summary>A 64-bit hash that is the same on every run and platform. Not for hostile input.</summary>
-public static class StableHash
+internal static class StableHash
 {
     /// <summary>
     /// Mixes one number: the finaliser of splitmix64, a bijection whose every input bit reaches every output bit.

@@ -5,7 +5,7 @@ namespace Rum.Core.Sessions;
 /// the time since when a silo is silent outlives a change of the leader, whose <see cref="SilenceTable"/> begins anew.
 /// Only shown, nothing is decided by it. Nanoseconds of observed time.
 /// </summary>
-public sealed class LastHeard(int max)
+internal sealed class LastHeard(int max)
 {
     private readonly Dictionary<SiloId, (Incarnation Incarnation, long Ns)> _silos = [];
 

@@ -10,7 +10,7 @@ namespace Rum.Core.Sessions;
 /// in the moment of the proposal, so a renewal in between saves the session. A session whose lease is over can be kept
 /// for longer, once: it is silent then, and due later. One thread.
 /// </summary>
-public sealed class LeaseTable
+internal sealed class LeaseTable
 {
     private readonly Dictionary<SessionId, SessionLife> _leases = [];
 

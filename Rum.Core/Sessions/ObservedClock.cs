@@ -5,7 +5,7 @@ namespace Rum.Core.Sessions;
 /// passes beyond twice that between two looks passed while it stood still itself, and says nothing about others. So a
 /// machine without a free core, or a process that was stopped, misses nobody. One thread, or one lock.
 /// </summary>
-public sealed class ObservedClock
+internal sealed class ObservedClock
 {
     /// <summary>Between two looks of an observer that is not kept from it.</summary>
     public const long LookNs = 100_000_000;

@@ -8,7 +8,7 @@ namespace Rum.Core.Sessions;
 /// in its slot, that is in doubt, and nothing else is begun. So what begins after a
 /// command was given up is never overtaken by it. Owned by whoever holds the client's lock.
 /// </summary>
-public sealed class RequestSlots
+internal sealed class RequestSlots
 {
     private readonly State[] _states;
     private readonly uint[] _counters;

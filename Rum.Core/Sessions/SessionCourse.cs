@@ -5,7 +5,7 @@ namespace Rum.Core.Sessions;
 /// a newer one was heard of or the one in use explains nothing any more. Time is an argument, monotonic nanoseconds.
 /// One thread follows it; any may say what it has heard.
 /// </summary>
-public sealed class SessionCourse
+internal sealed class SessionCourse
 {
     /// <summary>
     /// Programs with a shorter lease are not redirected to their grain's silo. If that dies they need time to find

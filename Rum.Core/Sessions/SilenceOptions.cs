@@ -1,7 +1,7 @@
 namespace Rum.Core.Sessions;
 
 /// <summary>From when on a silo counts as silent. Nanoseconds of observed time (<see cref="ObservedClock"/>).</summary>
-public sealed record SilenceOptions
+internal sealed record SilenceOptions
 {
     /// <summary>Without a sign of its page thread.</summary>
     public long SuspectNs { get; init; } = 1_000_000_000;

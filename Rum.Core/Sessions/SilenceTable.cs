@@ -7,7 +7,7 @@ namespace Rum.Core.Sessions;
 /// counts as silent too, and so does one whose control plane speaks while its page thread doesn't. Time is an argument,
 /// nanoseconds of an <see cref="ObservedClock"/>. One thread.
 /// </summary>
-public sealed class SilenceTable(SilenceOptions? options = null)
+internal sealed class SilenceTable(SilenceOptions? options = null)
 {
     private readonly SilenceOptions _options = options ?? new SilenceOptions();
 

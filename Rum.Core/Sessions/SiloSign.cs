@@ -7,7 +7,7 @@ namespace Rum.Core.Sessions;
 /// <param name="Silo">Who.</param>
 /// <param name="Incarnation">In which incarnation.</param>
 /// <param name="Progress">Rises while the control plane of the process runs.</param>
-public readonly record struct SiloSign(SiloId Silo, Incarnation Incarnation, ulong Progress)
+internal readonly record struct SiloSign(SiloId Silo, Incarnation Incarnation, ulong Progress)
 {
     /// <summary>Rises while the silo receives from other silos. Always 0 from 5ae6d45e and earlier.</summary>
     internal ulong Received { get; init; }

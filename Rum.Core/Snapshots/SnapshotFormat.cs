@@ -21,7 +21,7 @@ namespace Rum.Core.Snapshots;
 /// footer   0: |magic|body length|crc of the body|crc of the 12 bytes before|  16: body, padded to 4,096
 /// </code>
 /// </remarks>
-public static class SnapshotFormat
+internal static class SnapshotFormat
 {
     /// <summary>What everything in a file is aligned to.</summary>
     public const int Block = Layout.PageSize;
@@ -273,7 +273,7 @@ public static class SnapshotFormat
 /// <param name="Extent">The extent.</param>
 /// <param name="Shard">The extent's shard.</param>
 /// <param name="Index">Which block of the extent, from 0.</param>
-public readonly record struct SnapshotBlock(ulong Snapshot, SegmentId Segment, uint Extent, ShardId Shard, uint Index)
+internal readonly record struct SnapshotBlock(ulong Snapshot, SegmentId Segment, uint Extent, ShardId Shard, uint Index)
 {
     /// <summary>Pages in it.</summary>
     public int Count { get; init; }
@@ -283,4 +283,4 @@ public readonly record struct SnapshotBlock(ulong Snapshot, SegmentId Segment, u
 }
 
 /// <summary>An extent in a file, and in how many blocks it is. Extents that aren't there are zeros.</summary>
-public readonly record struct SnapshotExtent(SegmentId Segment, uint Extent, uint Blocks);
+internal readonly record struct SnapshotExtent(SegmentId Segment, uint Extent, uint Blocks);

@@ -20,7 +20,7 @@ namespace Rum.Core.Snapshots;
 /// <param name="Lost">Shards that were lost when the cut was made.</param>
 /// <param name="Generation">What the cluster's frames carried then: only there a page's version says which image it is.
 /// 0: the file doesn't say.</param>
-public sealed record SnapshotHeader(
+internal sealed record SnapshotHeader(
     Guid ClusterId,
     ulong Snapshot,
     string Name,

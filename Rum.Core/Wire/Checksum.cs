@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Rum.Core.Wire;
 
 /// <summary>CRC32C (Castagnoli), as iSCSI and ext4 use it: the checksum of files and packets.</summary>
-public static class Checksum
+internal static class Checksum
 {
     // The instruction has a latency of three cycles, so long input is summed in four independent lanes. Together
     // they take the 1,344 bytes that a packet carries at an MTU of 1,500.

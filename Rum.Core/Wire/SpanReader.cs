@@ -6,7 +6,7 @@ namespace Rum.Core.Wire;
 /// <summary>
 /// Reads little-endian fields from hostile bytes. Reading past the end sets <see cref="Failed"/> and yields zeros.
 /// </summary>
-public ref struct SpanReader(ReadOnlySpan<byte> buffer)
+internal ref struct SpanReader(ReadOnlySpan<byte> buffer)
 {
     private ReadOnlySpan<byte> _rest = buffer;
 

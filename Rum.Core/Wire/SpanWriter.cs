@@ -7,7 +7,7 @@ namespace Rum.Core.Wire;
 /// Writes little-endian fields into a caller's buffer. Writing past the end sets <see cref="Overflowed"/> and writes
 /// nothing.
 /// </summary>
-public ref struct SpanWriter(Span<byte> buffer)
+internal ref struct SpanWriter(Span<byte> buffer)
 {
     private readonly Span<byte> _buffer = buffer;
 

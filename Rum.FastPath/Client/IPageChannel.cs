@@ -7,7 +7,7 @@ namespace Rum.FastPath.Client;
 /// which also drives it by <see cref="Poll"/>. Nothing here allocates or blocks. <c>PageClient</c> is the real one; the
 /// pager's floor (pages of the same process) and the simulator are others.
 /// </summary>
-public unsafe interface IPageChannel
+internal unsafe interface IPageChannel
 {
     /// <summary>
     /// How many requests may be outstanding at once; <see cref="TryRead"/> and its sisters answer false beyond.

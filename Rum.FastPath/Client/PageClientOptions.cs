@@ -4,7 +4,7 @@ using Rum.FastPath.Linux;
 namespace Rum.FastPath.Client;
 
 /// <summary>Limits and times of a <see cref="PageClient"/>.</summary>
-public sealed record PageClientOptions
+internal sealed record PageClientOptions
 {
     /// <summary>Requests that may be outstanding.</summary>
     public int Requests { get; init; } = 512;

@@ -3,7 +3,7 @@ using Rum.Core;
 namespace Rum.FastPath.Client;
 
 /// <summary>The end of one page request, as <see cref="IPageChannel.Poll"/> reports it.</summary>
-public unsafe struct PageCompletion
+internal unsafe struct PageCompletion
 {
     /// <summary>What the request was given.</summary>
     public ulong Cookie;
@@ -28,7 +28,7 @@ public unsafe struct PageCompletion
 }
 
 /// <summary>The kinds of page request.</summary>
-public enum PageOperation : byte
+internal enum PageOperation : byte
 {
     /// <summary>Read.</summary>
     Read,

@@ -8,4 +8,4 @@ namespace Rum.FastPath.Client;
 /// <param name="FirstShard">The shard of extent 0; extent e is in shard <c>(FirstShard + e) mod shards</c> unless
 /// pinned.</param>
 /// <param name="Flags">Pinned: all extents are in <paramref name="FirstShard"/>. Sparse: not charged.</param>
-public readonly record struct SegmentHandle(SegmentId Segment, ulong Token, ShardId FirstShard, SegmentFlags Flags);
+internal readonly record struct SegmentHandle(SegmentId Segment, ulong Token, ShardId FirstShard, SegmentFlags Flags);

@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Direct;
 
 /// <summary>Rules of a direct read that a test may switch off.</summary>
-public enum DirectDefect : byte
+internal enum DirectDefect : byte
 {
     /// <summary>All rules hold.</summary>
     None,

@@ -9,7 +9,7 @@ namespace Rum.FastPath.Direct;
 /// taken for hostile: a number is used only when it is in bounds, so nothing outside of the mapping is ever read, and a
 /// page only counts when all that leads to it stood still meanwhile. Owned by one thread.
 /// </summary>
-public sealed unsafe class DirectReader : IDisposable
+internal sealed unsafe class DirectReader : IDisposable
 {
     private const int Tries = 2;
     private const int LineBytes = 64;

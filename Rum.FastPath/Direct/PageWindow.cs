@@ -10,7 +10,7 @@ namespace Rum.FastPath.Direct;
 /// may map for reading. A file of fixed size without blocks: memory is taken where it is touched. Each engine writes
 /// its own shards and records. See <see cref="WindowLayout"/> for the order of stores.
 /// </summary>
-public sealed unsafe class PageWindow : IDisposable
+internal sealed unsafe class PageWindow : IDisposable
 {
     private const int Access = Mappings.PROT_READ | Mappings.PROT_WRITE;
 

@@ -4,7 +4,7 @@ namespace Rum.FastPath.Drivers;
 /// Counters of a driver since its start. Read by other threads without a lock: each field is right, together they may
 /// be a moment apart.
 /// </summary>
-public struct DriverCounters
+internal struct DriverCounters
 {
     /// <summary>Frames sent.</summary>
     public long FramesSent;

@@ -10,7 +10,7 @@ namespace Rum.FastPath.Drivers;
 /// Times drivers alone, without page client and page server: a header goes out, a page comes back and is copied once.
 /// For benchmarks. Each end is owned by one thread and polls.
 /// </summary>
-public static unsafe class DriverProbe
+internal static unsafe class DriverProbe
 {
     private const int Burst = 32;
     private const int Pages = 1024;

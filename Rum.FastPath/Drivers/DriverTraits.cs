@@ -10,7 +10,7 @@ namespace Rum.FastPath.Drivers;
 /// <param name="UsesLanding">Whether payloads arrive in <see cref="RxFrame.Landing"/>.</param>
 /// <param name="SameHost">Whether its peers are surely on this host, so that a page from them is nearer than one from
 /// anywhere else.</param>
-public sealed record DriverTraits(
+internal sealed record DriverTraits(
     string Name,
     int MaxPayload,
     bool Checksummed,

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Drivers;
 /// <param name="Roots">...and begins with the first four bytes of one of these ids of root keys.</param>
 /// <param name="HandshakeOdds">Of those frames one in 2^this does.</param>
 /// <param name="OtherOdds">Of all others one in 2^this.</param>
-public sealed record FrameFilter(
+internal sealed record FrameFilter(
     FrameMark Mark,
     int HandshakeBytes,
     IReadOnlyList<ulong> Roots,

@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Drivers;
 
 /// <summary>A frame to send: header and payload gathered from two places.</summary>
-public unsafe struct TxFrame
+internal unsafe struct TxFrame
 {
     /// <summary>To whom.</summary>
     public PeerAddress Peer;
@@ -27,7 +27,7 @@ public unsafe struct TxFrame
 }
 
 /// <summary>A received frame.</summary>
-public unsafe struct RxFrame
+internal unsafe struct RxFrame
 {
     /// <summary>From whom.</summary>
     public PeerAddress Peer;

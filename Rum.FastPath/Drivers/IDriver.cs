@@ -6,7 +6,7 @@ namespace Rum.FastPath.Drivers;
 /// The transport seam: unreliable, batched, owned by one thread. Set-up (binding, connecting) is each driver's own;
 /// this is the data path. No member allocates. All drivers pass one conformance suite (tests/Transport).
 /// </summary>
-public interface IDriver : IDisposable
+internal interface IDriver : IDisposable
 {
     /// <summary>What this driver is like.</summary>
     DriverTraits Traits { get; }

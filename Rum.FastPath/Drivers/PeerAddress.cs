@@ -4,7 +4,7 @@ namespace Rum.FastPath.Drivers;
 /// Where a frame comes from or goes to, in the driver's own terms (socket address, connection, MAC). Opaque above the
 /// driver.
 /// </summary>
-public readonly record struct PeerAddress(ulong High, ulong Low, uint Extra)
+internal readonly record struct PeerAddress(ulong High, ulong Low, uint Extra)
 {
     // In what was padding, because rings hold addresses of 24 bytes:
     // |engine 6|the origin's payload 13|the origin's port 7|the origin's engine 6|

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Drivers;
 /// Learns which incarnation answers at the other end of a driver: says Hello there and notes from which address an
 /// answer comes. Before the driver has an owner; blocks.
 /// </summary>
-public static unsafe class SiloDiscovery
+internal static unsafe class SiloDiscovery
 {
     internal const long RepeatNs = 50_000_000;
 

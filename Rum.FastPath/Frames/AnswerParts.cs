@@ -9,7 +9,7 @@ namespace Rum.FastPath.Frames;
 /// what follows the bytes that it has. Nothing is believed: memory is taken for what has come, and the whole has to
 /// have the sum that its name says.
 /// </summary>
-public sealed unsafe class AnswerParts
+internal sealed unsafe class AnswerParts
 {
     private readonly List<byte[]> _parts = [];
 

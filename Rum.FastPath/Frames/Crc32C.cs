@@ -4,7 +4,7 @@ using Rum.Core.Wire;
 namespace Rum.FastPath.Frames;
 
 /// <summary><see cref="Checksum"/> for native memory.</summary>
-public static unsafe class Crc32C
+internal static unsafe class Crc32C
 {
     /// <summary>The CRC of a block, from the usual start.</summary>
     public static uint Compute(byte* data, int length) => Checksum.Crc(0, new(data, length));

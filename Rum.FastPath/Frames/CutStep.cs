@@ -4,7 +4,7 @@ namespace Rum.FastPath.Frames;
 /// The steps by which silos mark their tables for one snapshot, in a Cut frame's <c>Slot</c>. A step is taken by every
 /// silo before any takes the next, so what is in the cut is closed under the order in which things were acknowledged.
 /// </summary>
-public enum CutStep : uint
+internal enum CutStep : uint
 {
     /// <summary>From now on no write is acknowledged, for 50 ms at most.</summary>
     Hold = 1,

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Frames;
 /// Completes headers before they go out and judges those that come in. Nothing above reads a field of a received frame
 /// before <see cref="Check"/> has passed it; what it promises is listed there. Nothing here allocates.
 /// </summary>
-public static unsafe class FrameCodec
+internal static unsafe class FrameCodec
 {
     /// <summary>The largest control message, requests and answers alike.</summary>
     public const int ControlMessageBytesMax = 255 * 1024;

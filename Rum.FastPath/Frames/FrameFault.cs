@@ -3,7 +3,7 @@ namespace Rum.FastPath.Frames;
 /// <summary>
 /// Why a frame was dropped. Counted by reason, so that a broken peer can be told from a broken cable.
 /// </summary>
-public enum FrameFault : byte
+internal enum FrameFault : byte
 {
     /// <summary>The form is right.</summary>
     None = 0,

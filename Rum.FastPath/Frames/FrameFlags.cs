@@ -2,7 +2,7 @@ namespace Rum.FastPath.Frames;
 
 /// <summary>Flags of a frame.</summary>
 [Flags]
-public enum FrameFlags : ushort
+internal enum FrameFlags : ushort
 {
     /// <summary>None.</summary>
     None = 0,

@@ -25,7 +25,7 @@ namespace Rum.FastPath.Frames;
 /// message, in the folder Views.
 /// </remarks>
 [StructLayout(LayoutKind.Sequential, Pack = 1, Size = Size)]
-public struct FrameHeader
+internal struct FrameHeader
 {
     /// <summary>Bytes in a header.</summary>
     public const int Size = 128;

@@ -7,7 +7,7 @@ namespace Rum.FastPath.Frames;
 /// strangers before anybody looks at them. Strangers guess one number in a thousand. It keeps floods away, no more: who
 /// listens to the network can copy a number.
 /// </summary>
-public readonly struct FrameMark
+internal readonly struct FrameMark
 {
     private const int Bits = 10;
 

@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Frames;
 
 /// <summary>What a frame asks or answers. An answer is its request's number plus 0x80.</summary>
-public enum FrameType : byte
+internal enum FrameType : byte
 {
     /// <summary>Not a frame.</summary>
     None = 0,

@@ -5,7 +5,7 @@ namespace Rum.FastPath.Frames;
 /// field, so fragments of two different answers to the same request (an answer may change between resends) are never
 /// joined.
 /// </summary>
-public sealed unsafe class MessageAssembly
+internal sealed unsafe class MessageAssembly
 {
     private readonly ulong[] _have = new ulong[4];
     private byte[] _message = [];

@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Frames;
 
 /// <summary>How a page travels.</summary>
-public enum PayloadEncoding : byte
+internal enum PayloadEncoding : byte
 {
     /// <summary>As it is.</summary>
     Raw = 0,

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Keys;
 /// authority. Both draw a nonce, so a recorded exchange, or a certificate out of a core dump, opens no other
 /// connection; and strangers are gone before any public-key work. docs/internals/protocol.md, section 6.
 /// </summary>
-public static class CertificateExchange
+internal static class CertificateExchange
 {
     // The transcript: magic, card, the initiator's nonce and fingerprint, the responder's.
     private const int CardAt = 8,

@@ -13,7 +13,7 @@ namespace Rum.FastPath.Keys;
 /// are taken and the last is used; one that was added to others only when all silos had time to read it
 /// (<see cref="SettlesAfter"/>). Immutable, for the life of the process.
 /// </summary>
-public sealed unsafe class ClusterKeys
+internal sealed unsafe class ClusterKeys
 {
     /// <summary>The longest name of a tenant.</summary>
     public const int NameMax = KeyOwner.NameMax;

@@ -3,4 +3,4 @@ namespace Rum.FastPath.Keys;
 /// <summary>
 /// A key file can't be read or made, or keys can't be used here; the message says why and what to do.
 /// </summary>
-public sealed class KeyFileException(string message) : IOException(message);
+internal sealed class KeyFileException(string message) : IOException(message);

@@ -7,7 +7,7 @@ namespace Rum.FastPath.Keys;
 /// Keys that silos leave beside their sockets, in a directory that is this user's alone: his programs, commands and
 /// development silos on this machine find them there without being told. Any thread.
 /// </summary>
-public static class NearbyKeys
+internal static class NearbyKeys
 {
     private static string Folder => Path.GetDirectoryName(SharedMemoryPath.Default(0))!;
 

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Keys;
 /// The keys that this process has: it belongs to one cluster, so all of its sockets use the same ones. Unless somebody
 /// chooses, RUM_KEY_FILE says which; without it nothing is sealed. Any thread.
 /// </summary>
-public static class ProcessKeys
+internal static class ProcessKeys
 {
     /// <summary>The environment variable that names a key file.</summary>
     public const string Variable = "RUM_KEY_FILE";

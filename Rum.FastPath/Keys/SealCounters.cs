@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Rum.FastPath.Keys;
 
 /// <summary>What a sealed driver did. Read by other threads without a lock.</summary>
-public struct SealCounters
+internal struct SealCounters
 {
     /// <summary>Handshakes that gave a key.</summary>
     public long Handshakes;
@@ -20,7 +20,7 @@ public struct SealCounters
 
 /// <summary>A counter for each <see cref="SealFault"/>.</summary>
 [InlineArray((int)SealFault.Flood + 1)]
-public struct SealFaultCounts
+internal struct SealFaultCounts
 {
     private long _first;
 }

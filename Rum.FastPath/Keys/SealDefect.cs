@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Keys;
 
 /// <summary>Rules of sealed frames that a test may switch off.</summary>
-public enum SealDefect : byte
+internal enum SealDefect : byte
 {
     /// <summary>All rules hold.</summary>
     None,

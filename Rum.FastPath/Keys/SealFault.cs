@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Keys;
 
 /// <summary>Why a frame isn't taken where frames are sealed.</summary>
-public enum SealFault : byte
+internal enum SealFault : byte
 {
     /// <summary>It is.</summary>
     None,

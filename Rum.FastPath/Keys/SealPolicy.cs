@@ -4,7 +4,7 @@ namespace Rum.FastPath.Keys;
 /// By which keys a process speaks, and what it does with frames without a seal. Both may change while its drivers are
 /// in use; they look here with each frame. Any thread.
 /// </summary>
-public sealed class SealPolicy(ClusterKeys keys, SealRule rule)
+internal sealed class SealPolicy(ClusterKeys keys, SealRule rule)
 {
     private volatile ClusterKeys _keys = keys;
     private volatile SealRule _rule = rule;

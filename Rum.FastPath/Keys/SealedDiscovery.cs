@@ -8,7 +8,7 @@ namespace Rum.FastPath.Keys;
 /// Finds silos with keys on a link. A broadcast can't be sealed, so it only collects addresses, which anybody may
 /// claim; which silo is there is then asked under a key. Before the driver has an owner; blocks.
 /// </summary>
-public static unsafe class SealedDiscovery
+internal static unsafe class SealedDiscovery
 {
     /// <summary>As <see cref="SiloDiscovery"/> does without keys; each of the two steps may take the time.</summary>
     public static void Ask(

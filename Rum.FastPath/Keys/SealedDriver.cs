@@ -10,7 +10,7 @@ namespace Rum.FastPath.Keys;
 /// before the first frame and every two minutes again, and hands up only what a key holder has sent, each frame once.
 /// Its user sees an ordinary driver without checksums. docs/internals/protocol.md, section 6.
 /// </summary>
-public sealed unsafe class SealedDriver : IDriver
+internal sealed unsafe class SealedDriver : IDriver
 {
     private const long SweepNs = 10_000_000_000,
         CensusNs = 1_000_000_000;

@@ -19,7 +19,7 @@ public enum SealRule : byte
 }
 
 /// <summary>What a <see cref="SealedDriver"/> is for, and what a simulator puts into its place.</summary>
-public sealed record SealedDriverOptions
+internal sealed record SealedDriverOptions
 {
     /// <summary>What of plain frames.</summary>
     public SealRule Rule { get; init; } = SealRule.Require;
@@ -65,4 +65,4 @@ public sealed record SealedDriverOptions
 }
 
 /// <summary>Fills memory with random bytes.</summary>
-public delegate void RandomBytes(Span<byte> to);
+internal delegate void RandomBytes(Span<byte> to);

@@ -6,4 +6,4 @@ namespace Rum.FastPath.Keys;
 /// <param name="Fingerprint">The SHA-256 of the certificate that it must show.</param>
 /// <param name="Owner">Whose key both ends have proved.</param>
 /// <param name="Root">The id of the root key that this follows from.</param>
-public sealed record VouchedPeer(byte[] Fingerprint, KeyOwner Owner, ulong Root);
+internal sealed record VouchedPeer(byte[] Fingerprint, KeyOwner Owner, ulong Root);

@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Linux;
 
 /// <summary>The kernel's boot id: two processes with the same one can share memory.</summary>
-public static class BootId
+internal static class BootId
 {
     /// <summary>
     /// This machine's; where it can't be read one that equals no other, so that nobody takes itself to be on the same

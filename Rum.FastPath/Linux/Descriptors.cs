@@ -5,7 +5,7 @@ namespace Rum.FastPath.Linux;
 /// <summary>
 /// Calls on any file descriptor, under their C names. They may block, so they run with the GC transition.
 /// </summary>
-public static unsafe partial class Descriptors
+internal static unsafe partial class Descriptors
 {
     public const int O_RDONLY = 0;
     public const int O_RDWR = 2;

@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Linux;
 
 /// <summary>The errno values that callers tell apart (x86-64 Linux, <c>errno(3)</c>).</summary>
-public static class Errno
+internal static class Errno
 {
     public const int EPERM = 1;
     public const int ENOENT = 2;

@@ -7,7 +7,7 @@ namespace Rum.FastPath.Linux;
 /// A system call failed in a way that its caller can't go on from. Names the call, what it was about, and errno in
 /// words.
 /// </summary>
-public sealed class ErrnoException : IOException
+internal sealed class ErrnoException : IOException
 {
     /// <summary>For the call <paramref name="call"/>, which left <paramref name="errno"/>.</summary>
     public ErrnoException(string call, int errno, string? about = null)

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Rum.FastPath.Linux;
 
 /// <summary>Owns a file descriptor and closes it once.</summary>
-public sealed class FileDescriptor : SafeHandleMinusOneIsInvalid
+internal sealed class FileDescriptor : SafeHandleMinusOneIsInvalid
 {
     /// <summary>Takes over the descriptor that <paramref name="call"/> returned, or throws its error.</summary>
     public FileDescriptor(int descriptor, string call, string? about = null)

@@ -6,7 +6,7 @@ namespace Rum.FastPath.Linux;
 /// What <c>stat(2)</c> says of a file; the first fields only, in a buffer of the whole size (144 bytes on x86-64).
 /// </summary>
 [StructLayout(LayoutKind.Explicit, Size = 144)]
-public struct stat_t
+internal struct stat_t
 {
     [FieldOffset(24)]
     public uint st_mode;
@@ -16,7 +16,7 @@ public struct stat_t
 }
 
 /// <summary>Calls on paths, under the C names.</summary>
-public static unsafe partial class Files
+internal static unsafe partial class Files
 {
     /// <summary>The bits of <see cref="stat_t.st_mode"/> that say what kind of file it is (S_IFMT).</summary>
     public const uint KindMask = 0xF000;

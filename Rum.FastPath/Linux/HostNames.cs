@@ -8,7 +8,7 @@ namespace Rum.FastPath.Linux;
 /// Machines files with names of hosts: the system finds their addresses (/etc/hosts, DNS), again and again where they
 /// have none yet.
 /// </summary>
-public static class HostNames
+internal static class HostNames
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 

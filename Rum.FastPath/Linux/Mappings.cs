@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Rum.FastPath.Linux;
 
 /// <summary>Address space, under the C names.</summary>
-public static unsafe partial class Mappings
+internal static unsafe partial class Mappings
 {
     public const int PROT_NONE = 0;
     public const int PROT_READ = 1;

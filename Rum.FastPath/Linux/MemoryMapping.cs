@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Rum.FastPath.Linux;
 
 /// <summary>Owns a mapping and unmaps it once. Whoever uses <see cref="Pointer"/> keeps this alive.</summary>
-public sealed unsafe class MemoryMapping : SafeHandleMinusOneIsInvalid
+internal sealed unsafe class MemoryMapping : SafeHandleMinusOneIsInvalid
 {
     /// <summary>Maps; see <c>mmap(2)</c> for the arguments. Throws <see cref="ErrnoException"/>.</summary>
     public MemoryMapping(long length, int protection, int flags, int descriptor = -1, long offset = 0)

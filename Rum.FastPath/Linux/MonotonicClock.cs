@@ -6,7 +6,7 @@ namespace Rum.FastPath.Linux;
 /// <summary>
 /// The clock that the edges (pager, silo) read and pass to the rooms that only take time as an argument.
 /// </summary>
-public static class MonotonicClock
+internal static class MonotonicClock
 {
     /// <summary>
     /// Nanoseconds of CLOCK_MONOTONIC; on Linux a stopwatch tick is one nanosecond of it. ~20 ns a call.

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Rum.FastPath.Linux;
 
 /// <summary>One descriptor to wait for.</summary>
-public struct pollfd
+internal struct pollfd
 {
     public int fd;
     public short events;
@@ -11,7 +11,7 @@ public struct pollfd
 }
 
 /// <summary>A time span or a moment of a clock.</summary>
-public struct timespec
+internal struct timespec
 {
     public long tv_sec;
     public long tv_nsec;
@@ -19,14 +19,14 @@ public struct timespec
 
 /// <summary>What epoll reports; packed on x86-64.</summary>
 [StructLayout(LayoutKind.Sequential, Pack = 1)]
-public struct epoll_event
+internal struct epoll_event
 {
     public uint events;
     public ulong data;
 }
 
 /// <summary>Waiting for descriptors, under the C names. All can block, so they run with the GC transition.</summary>
-public static unsafe partial class Polling
+internal static unsafe partial class Polling
 {
     public const short POLLIN = 0x1;
     public const short POLLOUT = 0x4;

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Rum.FastPath.Linux;
 
 /// <summary>Threads and CPUs, under the C names.</summary>
-public static unsafe partial class Scheduling
+internal static unsafe partial class Scheduling
 {
     /// <summary>CPUs that the masks here can name.</summary>
     public const int CpusMax = 1024;

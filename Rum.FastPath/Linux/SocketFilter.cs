@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Linux;
 
 /// <summary>One instruction of the classic packet filter (linux/filter.h). 8 bytes.</summary>
-public readonly struct sock_filter(ushort code, uint k, byte yes = 0, byte no = 0)
+internal readonly struct sock_filter(ushort code, uint k, byte yes = 0, byte no = 0)
 {
     public readonly ushort code = code;
     public readonly byte jt = yes;
@@ -10,14 +10,14 @@ public readonly struct sock_filter(ushort code, uint k, byte yes = 0, byte no = 
 }
 
 /// <summary>A program of them. 16 bytes.</summary>
-public unsafe struct sock_fprog
+internal unsafe struct sock_fprog
 {
     public ushort len;
     public sock_filter* filter;
 }
 
 /// <summary>What of the classic packet filter is used, and the socket options around it.</summary>
-public static class SocketFilter
+internal static class SocketFilter
 {
     public const int SO_ATTACH_FILTER = 26;
     public const int SO_DETACH_FILTER = 27;

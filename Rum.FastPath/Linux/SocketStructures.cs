@@ -6,14 +6,14 @@ namespace Rum.FastPath.Linux;
 // a test.
 
 /// <summary>A piece of memory to gather from or scatter to.</summary>
-public unsafe struct iovec
+internal unsafe struct iovec
 {
     public void* iov_base;
     public nuint iov_len;
 }
 
 /// <summary>One message. 56 bytes.</summary>
-public unsafe struct msghdr
+internal unsafe struct msghdr
 {
     public void* msg_name;
     public uint msg_namelen;
@@ -25,14 +25,14 @@ public unsafe struct msghdr
 }
 
 /// <summary>One message of a burst. 64 bytes.</summary>
-public struct mmsghdr
+internal struct mmsghdr
 {
     public msghdr msg_hdr;
     public uint msg_len;
 }
 
 /// <summary>The head of an ancillary message; its data follows at once (16 bytes is aligned).</summary>
-public struct cmsghdr
+internal struct cmsghdr
 {
     public nuint cmsg_len;
     public int cmsg_level;
@@ -40,7 +40,7 @@ public struct cmsghdr
 }
 
 /// <summary>An IPv4 socket address; port and address in network order.</summary>
-public unsafe struct sockaddr_in
+internal unsafe struct sockaddr_in
 {
     public ushort sin_family;
     public ushort sin_port;
@@ -49,7 +49,7 @@ public unsafe struct sockaddr_in
 }
 
 /// <summary>An IPv6 socket address; port and address in network order.</summary>
-public unsafe struct sockaddr_in6
+internal unsafe struct sockaddr_in6
 {
     public ushort sin6_family;
     public ushort sin6_port;
@@ -60,7 +60,7 @@ public unsafe struct sockaddr_in6
 
 /// <summary>A Unix socket address; the path ends with a zero byte.</summary>
 [StructLayout(LayoutKind.Sequential, Size = 110)]
-public unsafe struct sockaddr_un
+internal unsafe struct sockaddr_un
 {
     /// <summary>Bytes for the path, its zero byte included.</summary>
     public const int PathBytesMax = 108;
@@ -70,7 +70,7 @@ public unsafe struct sockaddr_un
 }
 
 /// <summary>Who is at the other end of a Unix socket (SO_PEERCRED).</summary>
-public struct ucred
+internal struct ucred
 {
     public int pid;
     public uint uid;

@@ -7,7 +7,7 @@ namespace Rum.FastPath.Linux;
 /// <see cref="Marshal.GetLastPInvokeError"/>. They run with the GC transition: a send goes through the whole network
 /// stack and takes long enough for a collection to wait on it.
 /// </summary>
-public static unsafe partial class Sockets
+internal static unsafe partial class Sockets
 {
     public const int AF_UNIX = 1;
     public const int AF_INET = 2;

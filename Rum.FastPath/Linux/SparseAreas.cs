@@ -8,7 +8,7 @@ namespace Rum.FastPath.Linux;
 /// memory of silos. The kernel fills every accessible page of a process that locks all of its memory (mlockall(2));
 /// these are kept from it. Any thread.
 /// </summary>
-public static unsafe class SparseAreas
+internal static unsafe class SparseAreas
 {
     private static readonly nuint MuchBytes = unchecked((nuint)(1L << 40));
 

@@ -5,7 +5,7 @@ using System.Text;
 namespace Rum.FastPath.Linux;
 
 /// <summary>Unix sockets: addresses, descriptors sent along with data, and who the other end is.</summary>
-public static unsafe class UnixSocket
+internal static unsafe class UnixSocket
 {
     private const int ControlBytes = 24; // CMSG_SPACE(sizeof(int)): 16 of head, 4 of data, 4 of padding.
 

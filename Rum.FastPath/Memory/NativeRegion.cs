@@ -7,7 +7,7 @@ namespace Rum.FastPath.Memory;
 /// Anonymous and private, or a file's that others map too. Big tables are made of it too, so that their unused parts
 /// cost address space only.
 /// </summary>
-public sealed unsafe class NativeRegion : IDisposable
+internal sealed unsafe class NativeRegion : IDisposable
 {
     private const int Access = Mappings.PROT_READ | Mappings.PROT_WRITE;
     private const int Kind = Mappings.MAP_PRIVATE | Mappings.MAP_ANONYMOUS | Mappings.MAP_NORESERVE;

@@ -5,7 +5,7 @@ namespace Rum.FastPath.Memory;
 /// <summary>
 /// An eventfd: <see cref="Set"/> from any thread makes <see cref="Descriptor"/> readable until <see cref="Clear"/>.
 /// </summary>
-public sealed unsafe class WakeEvent : IDisposable
+internal sealed unsafe class WakeEvent : IDisposable
 {
     private readonly FileDescriptor _descriptor = new(
         Descriptors.eventfd(0, Descriptors.EFD_CLOEXEC | Descriptors.EFD_NONBLOCK),

@@ -5,7 +5,7 @@ using Rum.FastPath.Drivers;
 namespace Rum.FastPath.Server;
 
 /// <content>What other threads ask of the engines. Any thread.</content>
-public sealed partial class PageServer
+internal sealed partial class PageServer
 {
     /// <summary>Sparse pages stored, and whether writes need a larger reservation.</summary>
     internal (long Pages, bool WantsMore) SparseUse =>

@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Server;
 
 /// <content>For an owner that drives all engines on its one thread, as tests and the simulator do.</content>
-public sealed partial class PageServer
+internal sealed partial class PageServer
 {
     /// <summary>
     /// One step: carries out what is in the mailbox, handles a burst from each driver, sends the answers. Returns how

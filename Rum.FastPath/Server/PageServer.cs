@@ -12,7 +12,7 @@ namespace Rum.FastPath.Server;
 /// each thread of a <see cref="PageServerThread"/>; without that, one owner drives all by <see cref="Poll"/>. Other
 /// threads use <see cref="SetViewAsync"/>, <see cref="RunAsync"/>, the drops and the answers.
 /// </summary>
-public sealed partial class PageServer : IDisposable
+internal sealed partial class PageServer : IDisposable
 {
     /// <summary>Acknowledgements are held for a cut for so long at most, nanoseconds; then there is none.</summary>
     public const long HoldNsMax = 50_000_000;

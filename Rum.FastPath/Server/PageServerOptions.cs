@@ -3,7 +3,7 @@ using Rum.Core;
 namespace Rum.FastPath.Server;
 
 /// <summary>Limits of a <see cref="PageServer"/>.</summary>
-public sealed record PageServerOptions
+internal sealed record PageServerOptions
 {
     /// <summary>
     /// Pages that all clients together may have outstanding; shared out among those that were active lately.

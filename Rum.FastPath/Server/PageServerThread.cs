@@ -11,7 +11,7 @@ namespace Rum.FastPath.Server;
 /// the core), and it blocks on all descriptors, from where a request wakes it at once; then it keeps off spinning for
 /// <see cref="HoldOffNsMin"/> to <see cref="HoldOffNsMax"/>, doubling while it goes on.
 /// </summary>
-public sealed class PageServerThread : IDisposable
+internal sealed class PageServerThread : IDisposable
 {
     /// <summary>The shortest time without traffic before it blocks, in nanoseconds.</summary>
     public const long SpinNs = 200_000;

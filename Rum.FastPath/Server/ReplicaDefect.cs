@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Server;
 
 /// <summary>Rules of a replica that a test may switch off.</summary>
-public enum ReplicaDefect : byte
+internal enum ReplicaDefect : byte
 {
     /// <summary>All rules hold.</summary>
     None,

@@ -3,7 +3,7 @@ namespace Rum.FastPath.Tracing;
 /// <summary>
 /// The moments of a fault. The numbers stand in trace files; bench/fault.c writes the first and the last.
 /// </summary>
-public enum Stage : byte
+internal enum Stage : byte
 {
     /// <summary>No record.</summary>
     None,

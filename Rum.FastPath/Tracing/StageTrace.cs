@@ -9,7 +9,7 @@ namespace Rum.FastPath.Tracing;
 /// <see cref="Stage"/>, 8 bytes each, the newest over the oldest. Nobody has one unless asked; then a note costs a look
 /// at the clock. Written by one thread; what two write at once may be lost.
 /// </summary>
-public sealed unsafe class StageTrace
+internal sealed unsafe class StageTrace
 {
     /// <summary>Records in a file.</summary>
     public const int Records = 1 << 20;

@@ -10,7 +10,7 @@ namespace Rum.Grains.Carrying;
 /// Orleans rejects, because a silo has just died or moved, are made again until the patience ends: a command has the
 /// same id each time and is decided once. Any thread.
 /// </summary>
-public sealed class GrainCalls
+internal sealed class GrainCalls
 {
     /// <summary>Set in the request context of a call that creates a segment.</summary>
     internal const string CreatesKey = "rum.creates";

@@ -13,7 +13,7 @@ namespace Rum.Grains.Links;
 /// Mutual TLS 1.3 on a connection of Orleans. Each process makes a certificate for itself, and the other end accepts
 /// just the one that a key of the cluster has vouched for (<see cref="CertificateExchange"/>).
 /// </summary>
-public sealed class TlsLink
+internal sealed class TlsLink
 {
     private const string Name = "rum";
 

@@ -11,7 +11,7 @@ namespace Rum.Grains.Hosting;
 /// From a silo's sockets to the grains: each command and each heartbeat is a grain call. What is not answered in time
 /// is handed back to the silo, which takes it to the council. Any thread.
 /// </summary>
-public sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
+internal sealed partial class GrainGateway : IRequestCarrier, IAsyncDisposable
 {
     private const int OutstandingMax = 4096;
     private static readonly TimeSpan DefaultPatience = TimeSpan.FromMilliseconds(500);

@@ -15,7 +15,7 @@ namespace Rum.Grains.Hosting;
 /// Keeps an Orleans host beside a silo of RUM: starts one, and when it can't start or can't go on stops it and starts
 /// another, for as long as the silo runs.
 /// </summary>
-public sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, ILoggerFactory loggers)
+internal sealed partial class OrleansRunner(SiloNode node, GrainGateway gateway, ILoggerFactory loggers)
 {
     // Orleans' default of a million allocates 18 MB of hash buckets. They become resident page by page as grains come
     // and go, and the garbage collector allows large garbage in proportion to them. A miss costs one directory lookup.

@@ -51,7 +51,7 @@ public static class RumSiloBuilderExtensions
     /// Adds the grains of a silo of RUM that runs already and outlives this Orleans host. The gateway is the one that
     /// the silo was made with.
     /// </summary>
-    public static ISiloBuilder AddRum(this ISiloBuilder builder, SiloNode node, GrainGateway gateway)
+    internal static ISiloBuilder AddRum(this ISiloBuilder builder, SiloNode node, GrainGateway gateway)
     {
         // As instances: what a container is given it doesn't dispose.
         builder.Services.AddSingleton(node);

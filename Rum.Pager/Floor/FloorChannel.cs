@@ -9,7 +9,7 @@ namespace Rum.Pager.Floor;
 /// the benchmark. With a delay each request is served at a random moment of it, so requests overtake one another, and a
 /// write reads its image late, which a slot reused too early does not survive. Owned by one thread.
 /// </summary>
-public sealed unsafe class FloorChannel : IPageChannel, IDisposable
+internal sealed unsafe class FloorChannel : IPageChannel, IDisposable
 {
     private readonly FloorStore _store;
     private readonly Request[] _requests;

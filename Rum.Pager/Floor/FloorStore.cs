@@ -10,7 +10,7 @@ namespace Rum.Pager.Floor;
 /// where
 /// <paramref name="bytesAtFirstUse"/> (address space, not memory) isn't 0.
 /// </summary>
-public sealed unsafe class FloorStore(long bytesAtFirstUse = 0) : IDisposable
+internal sealed unsafe class FloorStore(long bytesAtFirstUse = 0) : IDisposable
 {
     private readonly Lock _lock = new();
 

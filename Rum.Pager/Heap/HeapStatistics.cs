@@ -4,7 +4,7 @@ namespace Rum.Pager.Heap;
 /// What a heap holds as of now. Counts of small objects are summed over the threads without stopping them, so they may
 /// be a moment apart.
 /// </summary>
-public sealed class HeapStatistics
+internal sealed class HeapStatistics
 {
     /// <summary>Allocations served since the start.</summary>
     public long Allocations { get; internal set; }

@@ -7,7 +7,7 @@ namespace Rum.Pager.Heap;
 /// asks for more of it and gives parts back. Calls come from any thread, one at a time per kind; they may block for a
 /// round trip.
 /// </summary>
-public interface IHeapSpace
+internal interface IHeapSpace
 {
     /// <summary>The first address. Page aligned and constant.</summary>
     nint BaseAddress { get; }

@@ -5,7 +5,7 @@ using Rum.Core;
 namespace Rum.Pager.Heap;
 
 // Everything off the fast path: page runs, refills, wrong pointers, upkeep, statistics.
-public sealed unsafe partial class RemoteHeap
+internal sealed unsafe partial class RemoteHeap
 {
     private long _runPages;
     private long _runAllocations;

@@ -6,7 +6,7 @@ namespace Rum.Pager.Heap;
 // The caches of all threads. A thread's end can't be hooked safely from compiled managed code (its runtime state may be
 // gone before the hook runs), so caches are taken back by whoever looks after their owners next: a new thread, upkeep,
 // an allocation that found no room.
-public sealed unsafe partial class RemoteHeap
+internal sealed unsafe partial class RemoteHeap
 {
     /// <summary>Every cache ever made, as ThreadCache pointers. Its lock is taken before those of classes.</summary>
     private static readonly List<nint> Caches = [];

@@ -11,7 +11,7 @@ namespace Rum.Pager.Heap;
 /// told from right ones and refused with <see cref="RumError.BadPointer"/>; only a wrong free racing with the end of
 /// its slab can go unnoticed.
 /// </summary>
-public sealed unsafe partial class RemoteHeap : IDisposable
+internal sealed unsafe partial class RemoteHeap : IDisposable
 {
     private static ulong s_lastId;
 

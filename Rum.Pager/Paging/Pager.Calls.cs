@@ -5,7 +5,7 @@ namespace Rum.Pager.Paging;
 
 // A call is carried out on the engines that own its pages, one after the other. An engine skips the pages of the
 // others, except for pins, which are divided here. Any thread but an engine's.
-public sealed partial class Pager
+internal sealed partial class Pager
 {
     /// <inheritdoc/>
     public RumError Map(in RegionOptions options, out nint address, out Incarnation silent)

@@ -7,7 +7,7 @@ namespace Rum.Pager.Paging;
 /// The pager of a process: one cache, served by one or more engines with a thread each. See <see cref="PagerEngine"/>
 /// for what an engine decides.
 /// </summary>
-public sealed partial class Pager : IPager, IResidentAccess
+internal sealed partial class Pager : IPager, IResidentAccess
 {
     private readonly EngineContext _context;
     private readonly EngineGroup _engines;

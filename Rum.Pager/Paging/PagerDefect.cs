@@ -1,7 +1,7 @@
 namespace Rum.Pager.Paging;
 
 /// <summary>Deliberate defects, which the lost-update stress must catch before its verdict counts.</summary>
-public enum PagerDefect
+internal enum PagerDefect
 {
     /// <summary>None.</summary>
     None,

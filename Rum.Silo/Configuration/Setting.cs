@@ -7,7 +7,7 @@ namespace Rum.Silo.Configuration;
 /// <param name="Argument">What its value is called in the help; empty for a switch, "secret" for a secret.</param>
 /// <param name="Help">One line for <c>--help</c>.</param>
 /// <param name="Prefix">What the program's variables begin with.</param>
-public record Setting(string Key, string Argument, string Help, string Prefix)
+internal record Setting(string Key, string Argument, string Help, string Prefix)
 {
     /// <summary>The environment variable: RUM_SILO_MEMORY, RUM_SILO_LOG_FORMAT.</summary>
     public string Variable { get; } = SettingTexts.VariableOf(Prefix, Key);
@@ -27,7 +27,7 @@ public record Setting(string Key, string Argument, string Help, string Prefix)
 /// <param name="Help">The command that lists them.</param>
 /// <param name="Prefix">What the names of its variables begin with.</param>
 /// <param name="All">In the order of the help.</param>
-public sealed record SettingGroup(string Owner, string Help, string Prefix, IReadOnlyList<Setting> All);
+internal sealed record SettingGroup(string Owner, string Help, string Prefix, IReadOnlyList<Setting> All);
 
 /// <summary>A setting's value as text, and where it came from, for messages.</summary>
-public readonly record struct SettingValue(string Text, string Origin);
+internal readonly record struct SettingValue(string Text, string Origin);

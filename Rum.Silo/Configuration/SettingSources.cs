@@ -4,7 +4,7 @@ using Rum.Core.Configuration;
 namespace Rum.Silo.Configuration;
 
 /// <summary>Gathers settings as text: the settings file first, the environment over it, flags over both.</summary>
-public sealed class SettingSources(SettingGroup group)
+internal sealed class SettingSources(SettingGroup group)
 {
     private readonly SettingTexts _texts = new(
         group.Owner,

@@ -9,7 +9,7 @@ namespace Rum.Silo.Configuration;
 /// Reads single settings out of texts. What is wrong is gathered: each error names its setting, where the value came
 /// from and what was expected.
 /// </summary>
-public abstract class SettingsReader(IReadOnlyDictionary<string, SettingValue> values)
+internal abstract class SettingsReader(IReadOnlyDictionary<string, SettingValue> values)
 {
     private readonly List<string> _errors = [];
 

@@ -2,7 +2,7 @@ namespace Rum.Silo.Configuration;
 
 /// <summary>A setting of <c>rum silo run</c>.</summary>
 /// <inheritdoc/>
-public sealed record SiloSetting(string Key, string Argument, string Help)
+internal sealed record SiloSetting(string Key, string Argument, string Help)
     : Setting(Key, Argument, Help, VariablePrefix)
 {
     /// <summary>What the names of all variables begin with.</summary>

@@ -6,7 +6,7 @@ using Rum.FastPath.Linux;
 namespace Rum.Silo.Configuration;
 
 /// <content>Which silos there are, and which of them this one is.</content>
-public sealed partial class SiloSettingsReader
+internal sealed partial class SiloSettingsReader
 {
     internal const string MachinesMissing =
         "machines: missing; use --machines machines.csv, or --dev for a local development silo";

@@ -14,7 +14,7 @@ namespace Rum.Silo.Configuration;
 /// Checks settings and turns them into <see cref="SiloSettings"/>. All errors are gathered, each names its setting,
 /// where the value came from and what was expected.
 /// </summary>
-public sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, SettingValue> values, Surroundings machine)
+internal sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, SettingValue> values, Surroundings machine)
     : SettingsReader(values)
 {
     private const long MemoryMin = 1 << 20,

@@ -5,7 +5,7 @@ using Rum.FastPath.Linux;
 namespace Rum.Silo.Configuration;
 
 /// <summary>What settings are checked against: this machine, unless a test says otherwise.</summary>
-public sealed record Surroundings
+internal sealed record Surroundings
 {
     /// <summary>Reads a file.</summary>
     public Func<string, byte[]> ReadFile { get; init; } = File.ReadAllBytes;

@@ -21,7 +21,7 @@ namespace Rum.Silo.Control;
 /// takes the requests of programs wherever they arrive: commands and heartbeats through the carrier, questions to
 /// whoever leads where it has no seat. A request that can't be taken is dropped: its sender asks again.
 /// </summary>
-public sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposable
+internal sealed partial class ControlPlane : IControlSink, ISeatHolder, IDisposable
 {
     // A change of so many shards is encoded once for all who ask, because that happens in the council's turn.
     private const int LargeChangeShards = 256;

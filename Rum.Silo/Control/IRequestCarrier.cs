@@ -3,7 +3,7 @@ using Rum.Core.Council;
 namespace Rum.Silo.Control;
 
 /// <summary>Takes the commands and heartbeats of programs to the council on a way of its own: through grains.</summary>
-public interface IRequestCarrier
+internal interface IRequestCarrier
 {
     /// <summary>Why requests must go directly to the council now; empty while it carries them.</summary>
     string Trouble { get; }

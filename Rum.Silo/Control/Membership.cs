@@ -13,7 +13,7 @@ namespace Rum.Silo.Control;
 /// confirms them, leaves. Asks for ever; what doesn't work is said once, and once more when it works again. Runs as one
 /// task.
 /// </summary>
-public sealed partial class Membership
+internal sealed partial class Membership
 {
     // Heartbeats are also how a silo learns of views and drops. Something new is mostly followed by more of it; when
     // nothing happens nobody waits.
@@ -569,7 +569,7 @@ public sealed partial class Membership
 }
 
 /// <summary>The council answered, but not with what was asked for.</summary>
-public sealed class CouncilRefusedException(RumError error, string message)
+internal sealed class CouncilRefusedException(RumError error, string message)
     : Exception($"the council refused: {message} ({error})")
 {
     /// <summary>Why.</summary>

@@ -1,7 +1,7 @@
 namespace Rum.Silo.Council;
 
 /// <summary>What this seat has done since its start.</summary>
-public struct CouncilCounters
+internal struct CouncilCounters
 {
     /// <summary>Decrees applied.</summary>
     public long Decrees;

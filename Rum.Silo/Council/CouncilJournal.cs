@@ -10,12 +10,12 @@ namespace Rum.Silo.Council;
 /// <param name="Decree">The decree that it was decided in, 0 for what is noticed, not decided.</param>
 /// <param name="Kind">join, leave, silent, heard, lost, recovered, session, expired, segment or freed.</param>
 /// <param name="Text">In words.</param>
-public readonly record struct JournalEntry(ulong Number, DateTimeOffset At, ulong Decree, string Kind, string Text);
+internal readonly record struct JournalEntry(ulong Number, DateTimeOffset At, ulong Decree, string Kind, string Text);
 
 /// <summary>
 /// The latest of what the council decided and noticed since its process started. One thread writes, any may read.
 /// </summary>
-public sealed class CouncilJournal(TimeProvider time)
+internal sealed class CouncilJournal(TimeProvider time)
 {
     /// <summary>Entries kept.</summary>
     public const int Max = 200;

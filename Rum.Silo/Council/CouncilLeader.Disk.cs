@@ -8,7 +8,7 @@ namespace Rum.Silo.Council;
 /// begins anew from what is there, as after a restart: what was only in memory has never been a vote
 /// (docs/internals/consensus.md).
 /// </content>
-public sealed partial class CouncilLeader
+internal sealed partial class CouncilLeader
 {
     private const long FileCheckNs = 1_000_000_000;
 

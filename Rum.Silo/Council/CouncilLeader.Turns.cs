@@ -6,7 +6,7 @@ using Rum.Silo.Storage;
 namespace Rum.Silo.Council;
 
 /// <content>The path of a command: queued, proposed in a turn, made durable, applied and answered.</content>
-public sealed partial class CouncilLeader
+internal sealed partial class CouncilLeader
 {
     // A member whose disk takes longer for a write is not merely busy.
     private const long HungDiskNs = 1_000_000_000;

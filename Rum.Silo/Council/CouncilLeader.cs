@@ -12,7 +12,7 @@ namespace Rum.Silo.Council;
 /// (<see cref="Leadership"/>). Elsewhere it names the leader (<see cref="Following"/>). One thread at a time has the
 /// turn and with it all state (<see cref="SeatTurns"/>). Public members may be called from any thread.
 /// </summary>
-public sealed partial class CouncilLeader : ICouncil, IDisposable
+internal sealed partial class CouncilLeader : ICouncil, IDisposable
 {
     /// <summary>Requests that may wait; more are refused, and their senders ask again.</summary>
     public const int QueueMax = 1024;

@@ -10,7 +10,7 @@ namespace Rum.Silo.Council;
 /// How a council member's messages reach the others: control frames to their silos, from a socket of its own. The
 /// council's thread only.
 /// </summary>
-public sealed class CouncilLink : ICouncilLink, IKeyedLink
+internal sealed class CouncilLink : ICouncilLink, IKeyedLink
 {
     // Room for addresses that are not in the machines file. Beyond it, the table starts again.
     private const int OthersMax = 256;

@@ -1,7 +1,7 @@
 namespace Rum.Silo.Council;
 
 /// <summary>What is new at a seat.</summary>
-public enum CouncilNews
+internal enum CouncilNews
 {
     /// <summary>Decrees that leave the view as it was: segments, sessions, drops.</summary>
     Decrees,

@@ -9,7 +9,7 @@ namespace Rum.Silo.Council;
 /// The council as a silo reaches it: the seat in this process while it leads, else whoever leads, found through the
 /// machines file, what was seen of members, and the answers of those that don't lead. Thread-safe.
 /// </summary>
-public sealed class CouncilRouter : ICouncil, IDisposable
+internal sealed class CouncilRouter : ICouncil, IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 

@@ -3,7 +3,7 @@ using Rum.Core.Council;
 namespace Rum.Silo.Council;
 
 /// <summary>The council, wherever it is. Thread-safe.</summary>
-public interface ICouncil
+internal interface ICouncil
 {
     /// <summary>
     /// Asks and returns the answer, whatever it says. Throws <see cref="CouncilUnreachableException"/> when none came
@@ -19,7 +19,7 @@ public interface ICouncil
 }
 
 /// <summary>No answer from the council: the message names the address that was tried.</summary>
-public sealed class CouncilUnreachableException(string message, Exception? inner = null) : IOException(message, inner)
+internal sealed class CouncilUnreachableException(string message, Exception? inner = null) : IOException(message, inner)
 {
     /// <summary>Whether silos answered, though none for the council: the message says what it lacks.</summary>
     public bool SilosAnswer { get; init; }

@@ -1,7 +1,7 @@
 namespace Rum.Silo.Council;
 
 /// <summary>How a seat's messages reach the silos of the others. Whoever has the turn of the council.</summary>
-public interface ICouncilLink : IDisposable
+internal interface ICouncilLink : IDisposable
 {
     /// <summary>ip:port of this silo: where answers go.</summary>
     string Own { get; }

@@ -15,7 +15,7 @@ namespace Rum.Silo.Council;
 /// which is then asked. Which silos there are it learns from what they answer; those that it began with may all be gone
 /// one day. Thread-safe: one request at a time.
 /// </summary>
-public sealed class RemoteCouncil : ICouncil, IDisposable
+internal sealed class RemoteCouncil : ICouncil, IDisposable
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly ControlClient _client;

@@ -1,7 +1,7 @@
 namespace Rum.Silo.Council;
 
 /// <summary>Rules that a driven seat doesn't keep, so that a simulator's checkers can show that they see it.</summary>
-public enum SeatDefect
+internal enum SeatDefect
 {
     /// <summary>None.</summary>
     None,

@@ -8,7 +8,7 @@ namespace Rum.Silo.Council;
 /// </summary>
 /// <param name="Nonce">Drawn for this start.</param>
 /// <param name="Random">A number from 0 to its argument, exclusive.</param>
-public sealed record SeatDrive(ulong Nonce, Func<int, int> Random)
+internal sealed record SeatDrive(ulong Nonce, Func<int, int> Random)
 {
     /// <summary>Told each decree as it is applied, before anybody is told what came of it.</summary>
     public Action<ulong, byte[]>? Applied { get; init; }

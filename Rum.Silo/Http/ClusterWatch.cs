@@ -8,7 +8,7 @@ namespace Rum.Silo.Http;
 /// The whole cluster as one silo sees it: the council's status, and what each silo says of itself on its own web pages.
 /// Asks only when somebody looks, and for all who look at the same time once.
 /// </summary>
-public sealed class ClusterWatch(ICouncil council, LocalView here, string token) : IDisposable
+internal sealed class ClusterWatch(ICouncil council, LocalView here, string token) : IDisposable
 {
     private static readonly TimeSpan AskPatience = TimeSpan.FromSeconds(2),
         SiloPatience = TimeSpan.FromMilliseconds(800),

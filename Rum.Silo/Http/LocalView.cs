@@ -9,7 +9,7 @@ namespace Rum.Silo.Http;
 /// <summary>
 /// What this silo knows by itself: counters, service times and, where it leads the council, events. Any thread.
 /// </summary>
-public sealed class LocalView(
+internal sealed class LocalView(
     string name,
     string incarnation,
     SiloMetrics metrics,

@@ -16,7 +16,7 @@ namespace Rum.Silo.Http;
 /// isn't taken is lost; the next has newer counters. What programs say of themselves librum.so sends.
 /// Beside the collector's address the variables of OpenTelemetry hold, such as OTEL_EXPORTER_OTLP_HEADERS.
 /// </summary>
-public sealed class OtlpSender : IAsyncDisposable
+internal sealed class OtlpSender : IAsyncDisposable
 {
     /// <summary>Between two messages.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromSeconds(15);

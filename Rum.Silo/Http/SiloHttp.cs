@@ -14,7 +14,7 @@ namespace Rum.Silo.Http;
 /// same as JSON, and which silos the council doesn't hear), /status (the cluster), /stats (its counters), /metrics (the
 /// same for Prometheus), /rum (all of it for people). Read-only.
 /// </summary>
-public sealed class SiloHttp : IAsyncDisposable
+internal sealed class SiloHttp : IAsyncDisposable
 {
     private static readonly TimeSpan StatusPatience = TimeSpan.FromSeconds(2);
 

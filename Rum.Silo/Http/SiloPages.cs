@@ -10,7 +10,7 @@ namespace Rum.Silo.Http;
 /// <summary>Asks silos for what their own web pages say, from this machine. Any thread.</summary>
 /// <param name="token">What they want to be shown; empty for nothing.</param>
 /// <param name="patience">How long one may take.</param>
-public sealed class SiloPages(string token, TimeSpan patience) : IDisposable
+internal sealed class SiloPages(string token, TimeSpan patience) : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { ConnectTimeout = patience, UseProxy = false })
     {

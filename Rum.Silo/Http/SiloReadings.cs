@@ -10,7 +10,7 @@ namespace Rum.Silo.Http;
 /// All that a silo tells of itself, and of the cluster where it leads the council: the same for Prometheus and for
 /// OpenTelemetry. Any thread.
 /// </summary>
-public sealed class SiloReadings(Membership membership, ICouncil council, LocalView here, SiloMetrics metrics)
+internal sealed class SiloReadings(Membership membership, ICouncil council, LocalView here, SiloMetrics metrics)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
     private static readonly Metric s_ready = new(

@@ -16,7 +16,7 @@ namespace Rum.Silo.Http;
 /// Web pages of a program, behind <see cref="HttpAccess"/>. The web server runs only while it is asked: its timer,
 /// which can't be set, looks each second, and would be most of what an idle program does.
 /// </summary>
-public sealed class WebPages : IAsyncDisposable
+internal sealed class WebPages : IAsyncDisposable
 {
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(20),

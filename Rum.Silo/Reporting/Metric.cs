@@ -8,7 +8,7 @@ namespace Rum.Silo.Reporting;
 /// <param name="Unit">"By" (bytes), "ns", or what is counted, in braces: "{page}".</param>
 /// <param name="Help">What it says, in one sentence without a full stop.</param>
 /// <param name="IsCounter">Whether it only rises; a gauge also falls.</param>
-public sealed record Metric(string Name, string Unit, string Help, bool IsCounter)
+internal sealed record Metric(string Name, string Unit, string Help, bool IsCounter)
 {
     /// <summary>The family's dotted name, where it isn't the metric's own.</summary>
     public string Family { get; init; } = Name;

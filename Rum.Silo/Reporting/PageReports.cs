@@ -12,7 +12,7 @@ namespace Rum.Silo.Reporting;
 /// <param name="Counters">As in /stats.</param>
 /// <param name="Service">How long it took to answer page requests.</param>
 /// <param name="Events">What the council decided and noticed lately, oldest first.</param>
-public sealed record LocalReport(
+internal sealed record LocalReport(
     string Silo,
     long AtMs,
     bool Leads,
@@ -35,13 +35,13 @@ public sealed record LocalReport(
 /// Pages a second that a session reads and writes of a segment on one silo, from samples. What programs read out of the
 /// silo's memory by themselves isn't in them.
 /// </summary>
-public sealed record UseReport(ulong Session, ulong Segment, double PagesPerSecond);
+internal sealed record UseReport(ulong Session, ulong Segment, double PagesPerSecond);
 
 /// <summary>How many times lay from <paramref name="FromNs"/> to below <paramref name="ToNs"/>.</summary>
-public sealed record TimesReport(long FromNs, long ToNs, long Count);
+internal sealed record TimesReport(long FromNs, long ToNs, long Count);
 
 /// <summary>Something that was decided (then with its decree) or noticed.</summary>
-public sealed record EventReport(ulong Number, long AtMs, ulong Decree, string Kind, string Text);
+internal sealed record EventReport(ulong Number, long AtMs, ulong Decree, string Kind, string Text);
 
 /// <summary>The cluster now, as /rum/api/overview prints it.</summary>
 /// <param name="Here">The silo that answered.</param>
@@ -51,7 +51,7 @@ public sealed record EventReport(ulong Number, long AtMs, ulong Decree, string K
 /// <param name="Live">What each silo says, by id.</param>
 /// <param name="Events">The council's, oldest first.</param>
 /// <param name="EventsMissing">Why there are none, empty when there could be.</param>
-public sealed record OverviewReport(
+internal sealed record OverviewReport(
     string Here,
     long AtMs,
     ulong ViewDecree,
@@ -69,7 +69,7 @@ public sealed record OverviewReport(
 }
 
 /// <summary>What a silo says of itself now; <paramref name="Missing"/> tells why it says nothing.</summary>
-public sealed record LiveReport(
+internal sealed record LiveReport(
     int Silo,
     string Missing,
     long AtMs,
@@ -84,12 +84,12 @@ public sealed record LiveReport(
 /// The ring, as /rum/api/ring prints it: for each shard the silo of its lead replica, 0 for none yet, -1 for a lost
 /// one.
 /// </summary>
-public sealed record RingReport(ulong Decree, int RingShards, IReadOnlyList<int> Shards);
+internal sealed record RingReport(ulong Decree, int RingShards, IReadOnlyList<int> Shards);
 
 /// <summary>
 /// Segments that fit a search, as /rum/api/segments prints them; <paramref name="More"/>: there are others.
 /// </summary>
-public sealed record SegmentPageReport(string Search, bool More, IReadOnlyList<SegmentReport> Segments);
+internal sealed record SegmentPageReport(string Search, bool More, IReadOnlyList<SegmentReport> Segments);
 
 /// <summary>Sessions that fit a search, as /rum/api/sessions prints them.</summary>
-public sealed record SessionPageReport(string Search, bool More, IReadOnlyList<SessionReport> Sessions);
+internal sealed record SessionPageReport(string Search, bool More, IReadOnlyList<SessionReport> Sessions);

@@ -6,14 +6,14 @@ namespace Rum.Silo.Reporting;
 /// <param name="Name">static or orleans.</param>
 /// <param name="Clustering">Where Orleans' membership table is stored: council, dev, redis or adonet.</param>
 /// <param name="Recorded">False in a cluster of an earlier release, until an operator chooses a plane.</param>
-public sealed record PlaneReport(string Name, string Clustering, bool Recorded);
+internal sealed record PlaneReport(string Name, string Clustering, bool Recorded);
 
 /// <summary>The control plane that a silo runs.</summary>
 /// <param name="Name">static or orleans.</param>
 /// <param name="Clustering">As in <see cref="PlaneReport"/>, or application for an embedded silo.</param>
 /// <param name="OrleansSilos">Active silos in its Orleans cluster; 0 while its Orleans host is not running.</param>
 /// <param name="Trouble">Why its commands bypass the grains and go directly to the council; otherwise empty.</param>
-public sealed record SiloPlaneReport(string Name, string Clustering, int OrleansSilos, string Trouble);
+internal sealed record SiloPlaneReport(string Name, string Clustering, int OrleansSilos, string Trouble);
 
 /// <summary>Makes those reports, and describes them.</summary>
 internal static class PlaneReports

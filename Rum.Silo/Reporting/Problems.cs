@@ -8,7 +8,7 @@ namespace Rum.Silo.Reporting;
 /// What somebody should do something about, in words: the cause, what it costs, and what helps. From a report alone, so
 /// that the command line and the page say the same.
 /// </summary>
-public static class Problems
+internal static class Problems
 {
     /// <summary>All of a cluster, the worst first; none where it is well.</summary>
     public static IReadOnlyList<string> Of(ClusterReport cluster)

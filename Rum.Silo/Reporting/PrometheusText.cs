@@ -7,7 +7,7 @@ namespace Rum.Silo.Reporting;
 /// Metrics in the text format that Prometheus reads (https://prometheus.io/docs/instrumenting/exposition_formats/),
 /// with names as it wants them: base units (seconds, bytes) last, then _total for counters.
 /// </summary>
-public static class PrometheusText
+internal static class PrometheusText
 {
     /// <summary>The format's media type.</summary>
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";

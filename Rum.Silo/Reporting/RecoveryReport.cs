@@ -11,7 +11,7 @@ namespace Rum.Silo.Reporting;
 /// <param name="PowerCutTimeMs">
 /// The time of the oldest snapshot to which a segment would go back after a power cut now; null if there is none.
 /// </param>
-public sealed record RecoveryReport(
+internal sealed record RecoveryReport(
     int? Percent,
     IReadOnlyDictionary<string, int> LostCounts,
     IReadOnlyList<SegmentRecoveryReport> Lost,
@@ -34,7 +34,7 @@ public sealed record RecoveryReport(
 /// </param>
 /// <param name="Snapshot">The snapshot's name.</param>
 /// <param name="SnapshotTimeMs">When the snapshot was requested, Unix time in milliseconds.</param>
-public sealed record SegmentRecoveryReport(ulong Id, string Key, string State, string Snapshot, long SnapshotTimeMs)
+internal sealed record SegmentRecoveryReport(ulong Id, string Key, string State, string Snapshot, long SnapshotTimeMs)
 {
     /// <summary>The segment's name; null if it is unknown or withheld.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -7,7 +7,7 @@ using Rum.Silo.Council;
 namespace Rum.Silo.Reporting;
 
 /// <summary>From the council's answers to reports.</summary>
-public static class ReportMapper
+internal static class ReportMapper
 {
     /// <summary>How settings and reports call it.</summary>
     public static string NameOf(SealRule security) =>

@@ -9,7 +9,7 @@ namespace Rum.Silo.Reporting;
 /// The cluster, as /status and <c>rum status --json</c> print it. <paramref name="Snapshot"/>: the one that is being
 /// made, <paramref name="LastSnapshot"/>: the last complete one, or null.
 /// </summary>
-public sealed record ClusterReport(
+internal sealed record ClusterReport(
     string ClusterId,
     uint Generation,
     ulong Decree,
@@ -50,10 +50,10 @@ public sealed record ClusterReport(
 }
 
 /// <summary>A tenant with a quota: what it may have at most, and what it has.</summary>
-public sealed record TenantReport(string Tenant, QuotaReport Limits, QuotaReport Used);
+internal sealed record TenantReport(string Tenant, QuotaReport Limits, QuotaReport Used);
 
 /// <summary>Bytes with each copy counted, sessions and segments; as a limit null: there is none.</summary>
-public sealed record QuotaReport(long? Bytes, long? Sessions, long? Segments);
+internal sealed record QuotaReport(long? Bytes, long? Sessions, long? Segments);
 
 /// <summary>
 /// A seat of the council, or a candidate: its role is leader, member or candidate. <paramref name="AnsweredMs"/> is how
@@ -61,7 +61,7 @@ public sealed record QuotaReport(long? Bytes, long? Sessions, long? Segments);
 /// <paramref name="Behind"/> how many decrees it lacked then; <paramref name="Trouble"/> why it can't write and so
 /// doesn't vote.
 /// </summary>
-public sealed record SeatReport(
+internal sealed record SeatReport(
     string Seat,
     int Silo,
     string Endpoint,
@@ -75,14 +75,14 @@ public sealed record SeatReport(
 /// Shards by state; <paramref name="Learning"/>: of those served, in which a silo is learning;
 /// <paramref name="Incomplete"/>: in use, with fewer copies than asked for.
 /// </summary>
-public sealed record ShardsReport(int Ring, int Served, int Unassigned, int Lost, int Learning, int Incomplete);
+internal sealed record ShardsReport(int Ring, int Served, int Unassigned, int Lost, int Learning, int Incomplete);
 
 /// <summary>
 /// A silo in <see cref="ClusterReport"/>; its state is up, silent (a member that hasn't been heard of for
 /// <paramref name="SilentSeconds"/>, which is 0 for those that are heard), draining or left.
 /// <paramref name="ShardsAlone"/>: those in use of which it has the only copy.
 /// </summary>
-public sealed record SiloReport(
+internal sealed record SiloReport(
     int Id,
     string Name,
     string State,
@@ -155,15 +155,15 @@ public sealed record SiloReport(
 }
 
 /// <summary>What /health says: this silo, and which others the council doesn't hear.</summary>
-public sealed record HealthReport(bool Ready, string Trouble, IReadOnlyList<SilentSiloReport> Silent);
+internal sealed record HealthReport(bool Ready, string Trouble, IReadOnlyList<SilentSiloReport> Silent);
 
 /// <summary>A silo that is not heard.</summary>
-public sealed record SilentSiloReport(int Id, string Name, double SilentSeconds);
+internal sealed record SilentSiloReport(int Id, string Name, double SilentSeconds);
 
 /// <summary>
 /// A segment in <c>rum segment list --json</c>; its silo is the one that holds its first extent, 0 for none.
 /// </summary>
-public sealed record SegmentReport(
+internal sealed record SegmentReport(
     ulong Id,
     string Key,
     long SizeBytes,
@@ -199,7 +199,7 @@ public sealed record SegmentReport(
 }
 
 /// <summary>A segment, as <c>rum segment show --json</c> prints it.</summary>
-public sealed record SegmentDetailsReport(
+internal sealed record SegmentDetailsReport(
     SegmentReport Segment,
     ulong Token,
     int FirstShard,
@@ -207,10 +207,10 @@ public sealed record SegmentDetailsReport(
 );
 
 /// <summary>Extents of a segment on a silo; silo 0: on none, they are lost.</summary>
-public sealed record SegmentPlaceReport(int Silo, long Extents, long Bytes);
+internal sealed record SegmentPlaceReport(int Silo, long Extents, long Bytes);
 
 /// <summary>A session in <c>rum session list --json</c>.</summary>
-public sealed record SessionReport(
+internal sealed record SessionReport(
     ulong Id,
     string Tenant,
     string Client,
@@ -238,13 +238,13 @@ public sealed record SessionReport(
 /// <summary>
 /// A silo's counters, as /stats and <c>rum stats --json</c> print them: dotted names, units where not counts.
 /// </summary>
-public sealed record StatsReport(string Silo, IReadOnlyDictionary<string, long> Counters);
+internal sealed record StatsReport(string Silo, IReadOnlyDictionary<string, long> Counters);
 
 /// <summary>
 /// A snapshot in <c>rum snapshot list --json</c>; its state is cutting, saving, complete or failed.
 /// <paramref name="HeldMs"/>: how long writes were not acknowledged for it.
 /// </summary>
-public sealed record SnapshotReport(
+internal sealed record SnapshotReport(
     ulong Id,
     string Name,
     long TimeMs,
@@ -259,10 +259,10 @@ public sealed record SnapshotReport(
 );
 
 /// <summary>A silo's part of a snapshot.</summary>
-public sealed record SnapshotPartReport(int Silo, string Name, int Shards, bool Saved, long Pages, long Bytes);
+internal sealed record SnapshotPartReport(int Silo, string Name, int Shards, bool Saved, long Pages, long Bytes);
 
 /// <summary>What <c>rum snapshot restore --json</c> did.</summary>
-public sealed record RestoreReport(
+internal sealed record RestoreReport(
     string Snapshot,
     int Segments,
     long SegmentBytes,
@@ -275,7 +275,7 @@ public sealed record RestoreReport(
 }
 
 /// <summary>An extent that came back as lost.</summary>
-public sealed record LostExtentReport(string Key, long Extent)
+internal sealed record LostExtentReport(string Key, long Extent)
 {
     /// <summary>The segment's name; null if it is unknown or withheld.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -283,10 +283,10 @@ public sealed record LostExtentReport(string Key, long Extent)
 }
 
 /// <summary>A point that <c>rum doctor</c> looked at; its state is good, note or bad, its fixes are commands.</summary>
-public sealed record CheckReport(string Point, string State, string Found, IReadOnlyList<string> Fixes);
+internal sealed record CheckReport(string Point, string State, string Found, IReadOnlyList<string> Fixes);
 
 /// <summary>The answer of a command that changed something.</summary>
-public sealed record DoneReport(string Done, string Detail);
+internal sealed record DoneReport(string Done, string Detail);
 
 /// <summary>Serializers of the reports, generated at build time.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, WriteIndented = true)]
@@ -308,4 +308,4 @@ public sealed record DoneReport(string Done, string Detail);
 [JsonSerializable(typeof(RingReport))]
 [JsonSerializable(typeof(SegmentPageReport))]
 [JsonSerializable(typeof(SessionPageReport))]
-public sealed partial class ReportJson : JsonSerializerContext;
+internal sealed partial class ReportJson : JsonSerializerContext;

@@ -15,7 +15,7 @@ namespace Rum.Silo.Snapshots;
 /// one version may be another image. A thread reads, one look after the other; a disk that is slower than the other
 /// silos is left alone for a while.
 /// </summary>
-public sealed partial class OldPages : IOldPages, IDisposable
+internal sealed partial class OldPages : IOldPages, IDisposable
 {
     // 64 MiB/s: a quarter of what a learner fetches.
     private const double SlowMsPerPage = 0.064;

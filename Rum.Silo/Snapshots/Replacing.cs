@@ -1,7 +1,7 @@
 namespace Rum.Silo.Snapshots;
 
 /// <summary>What a restore does with segments that have the keys of its own.</summary>
-public enum Replacing
+internal enum Replacing
 {
     /// <summary>It refuses to begin.</summary>
     Nothing,

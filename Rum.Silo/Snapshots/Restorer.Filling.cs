@@ -6,7 +6,7 @@ using Rum.FastPath.Server;
 namespace Rum.Silo.Snapshots;
 
 /// <content>From the files into the silos.</content>
-public sealed partial class Restorer
+internal sealed partial class Restorer
 {
     private void Fill(ClusterView view, Replacing replacing, CancellationToken stop)
     {

@@ -9,14 +9,14 @@ using Rum.Silo.Snapshots.Files;
 namespace Rum.Silo.Snapshots;
 
 /// <summary>An extent that came back as lost.</summary>
-public readonly record struct LostExtent(UInt128 Key, long Extent);
+internal readonly record struct LostExtent(UInt128 Key, long Extent);
 
 /// <summary>
 /// Restores the named segments of a snapshot into any cluster: creates them, writes their pages, and marks as lost what
 /// no file holds. Other clients see them only when all are complete; a restore that stops earlier leaves none.
 /// One task.
 /// </summary>
-public sealed partial class Restorer
+internal sealed partial class Restorer
 {
     private const string ClosesAll = "until every silo runs RUM 0.3, replacing segments closes all sessions";
 

@@ -10,7 +10,7 @@ namespace Rum.Silo.Snapshots;
 /// <param name="Draw">Draws the name of a cut.</param>
 /// <param name="Driver">By which silos are led to a cut.</param>
 /// <param name="EndAsync">Ends with a step that was begun: null, or why it came to nothing.</param>
-public sealed record SnapshotDrive(
+internal sealed record SnapshotDrive(
     TimeProvider Time,
     Func<ulong> Draw,
     IDriver Driver,

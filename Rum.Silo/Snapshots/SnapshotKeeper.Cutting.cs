@@ -10,7 +10,7 @@ using Rum.FastPath.Server;
 namespace Rum.Silo.Snapshots;
 
 /// <content>The cut: all silos hold acknowledgements, mark, let go.</content>
-public sealed partial class SnapshotKeeper
+internal sealed partial class SnapshotKeeper
 {
     // A busy machine may need some tries; together they take half a minute.
     private const int TriesMax = 24;

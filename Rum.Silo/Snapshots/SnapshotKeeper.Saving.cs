@@ -9,7 +9,7 @@ using Rum.Silo.Snapshots.Files;
 namespace Rum.Silo.Snapshots;
 
 /// <content>The own part: from the tables that were marked to a file.</content>
-public sealed partial class SnapshotKeeper
+internal sealed partial class SnapshotKeeper
 {
     // How the last own part ended, by its cut: the council may have to be told again.
     private (ulong Cut, SavedSnapshot? Saved, string Failure) _part;

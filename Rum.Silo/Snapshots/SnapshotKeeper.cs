@@ -15,7 +15,7 @@ namespace Rum.Silo.Snapshots;
 /// <param name="Every">How often the cluster makes one while this silo leads the council; zero: only when
 /// asked.</param>
 /// <param name="Keep">How many of those are kept.</param>
-public sealed record SnapshotOptions(string? Directory, TimeSpan Every, int Keep);
+internal sealed record SnapshotOptions(string? Directory, TimeSpan Every, int Keep);
 
 /// <summary>
 /// A silo's part in snapshots: where it leads the council it leads all silos to the cut and orders those that are due;
@@ -28,7 +28,7 @@ public sealed record SnapshotOptions(string? Directory, TimeSpan Every, int Keep
 /// <param name="membership">Its place in the cluster.</param>
 /// <param name="log">Where it logs.</param>
 /// <param name="drive">For a host that gives it time and turns itself; null: the system does.</param>
-public sealed partial class SnapshotKeeper(
+internal sealed partial class SnapshotKeeper(
     SnapshotOptions options,
     ICouncil council,
     PageServer server,

@@ -8,7 +8,7 @@ using Rum.Silo.Council;
 namespace Rum.Silo.Storage;
 
 /// <summary>Creating and opening a data directory.</summary>
-public sealed partial class CouncilStore
+internal sealed partial class CouncilStore
 {
     /// <summary>Whether a cluster was born in this directory.</summary>
     public static bool Exists(string directory) =>

@@ -1,7 +1,7 @@
 namespace Rum.Silo.Storage;
 
 /// <content>An open file can still be written after it was deleted or moved, but no restart would find it.</content>
-public sealed partial class CouncilStore
+internal sealed partial class CouncilStore
 {
     private const string DeletedSuffix = " (deleted)";
 

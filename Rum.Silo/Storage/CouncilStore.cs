@@ -19,7 +19,7 @@ namespace Rum.Silo.Storage;
 /// may be nowhere but in memory. A torn last record was never acknowledged: it is cut off, and said so; a damaged
 /// record with whole ones behind it is another thing, and refused.
 /// </remarks>
-public sealed partial class CouncilStore : ICouncilStore
+internal sealed partial class CouncilStore : ICouncilStore
 {
     private const string LockName = "lock";
     private const string CheckpointName = "checkpoint";

@@ -6,7 +6,7 @@ namespace Rum.Silo.Storage;
 /// What a seat of the council has made durable: a checkpoint of the state and the records behind it. Owned by one
 /// thread.
 /// </summary>
-public interface ICouncilStore : IDisposable
+internal interface ICouncilStore : IDisposable
 {
     /// <summary>Drawn when the cluster was born.</summary>
     Guid ClusterId { get; }

@@ -4,7 +4,7 @@ using Rum.Core.Paxos;
 namespace Rum.Silo.Storage;
 
 /// <summary>A council without a disk (<c>rum silo run --dev</c>): the cluster ends with its process.</summary>
-public sealed class MemoryCouncilStore : ICouncilStore
+internal sealed class MemoryCouncilStore : ICouncilStore
 {
     /// <summary>A newborn cluster, of this seat alone.</summary>
     public MemoryCouncilStore()

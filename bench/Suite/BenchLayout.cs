@@ -1,7 +1,7 @@
 namespace Rum.Bench;
 
 /// <summary>Which process runs on which CPU while a figure is taken.</summary>
-public enum BenchLayout
+internal enum BenchLayout
 {
     /// <summary>The program on CPU 0, the servers on CPU 1.</summary>
     Split,

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Rum.Bench;
 
 /// <summary>A measured figure: the median over its runs. One object a line in <c>rum bench --json</c>.</summary>
-public sealed record Figure(
+internal sealed record Figure(
     [property: JsonPropertyName("name")] string Name,
     [property: JsonPropertyName("layout")] string Layout,
     [property: JsonPropertyName("threads")] int Threads,

@@ -6,7 +6,7 @@ namespace Rum.Bench;
 /// <param name="OpsPerSecond">Operations in a second.</param>
 /// <param name="StealPct">Time the hypervisor took from this machine, in percent.</param>
 /// <param name="ForeignPct">Time that processes outside the measurement used, in percent of all CPUs.</param>
-public readonly record struct Sample(
+internal readonly record struct Sample(
     double P50Us,
     double P99Us,
     double OpsPerSecond,

@@ -3,7 +3,7 @@ using Rum.Core.Wire;
 namespace Rum.Core.Council.Codec;
 
 // The parts that answers are made of.
-public static partial class AnswerCodec
+internal static partial class AnswerCodec
 {
     internal const int DropBytes = (5 * 8) + 1;
     private const int InfoBytes = 8 + 16 + 8 + 2 + 1 + 8 + 8 + 4 + 8 + 2;

@@ -4,7 +4,7 @@ using Rum.Core.Wire;
 namespace Rum.Core.Council.Codec;
 
 /// <summary>Answers as the payload of a control message. One message is one answer and nothing behind it.</summary>
-public static partial class AnswerCodec
+internal static partial class AnswerCodec
 {
     /// <summary>
     /// No answer is longer: room for a view of 65,535 members and 65,536 shards, or for their status.

@@ -3,7 +3,7 @@ using Rum.Core.Wire;
 namespace Rum.Core.Council.Codec;
 
 /// <content>Writing the commands that feature level 1 added.</content>
-public static partial class CommandCodec
+internal static partial class CommandCodec
 {
     private static void WriteLevelOneCommand(ref SpanWriter to, Command command)
     {

@@ -3,7 +3,7 @@ using Rum.Core.Wire;
 namespace Rum.Core.Council.Codec;
 
 /// <content>Reading a command.</content>
-public static partial class CommandCodec
+internal static partial class CommandCodec
 {
     /// <summary>Reads a command; null when the bytes are none.</summary>
     public static Command? Read(ref SpanReader from)

@@ -7,7 +7,7 @@ namespace Rum.Core.Council.Codec;
 /// a kind's number and fields never change; a new field makes a new kind. Readers believe nothing: what is wrong makes
 /// <see cref="SpanReader.Failed"/>.
 /// </summary>
-public static partial class CommandCodec
+internal static partial class CommandCodec
 {
     private enum Kind : byte
     {

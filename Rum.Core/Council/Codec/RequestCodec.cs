@@ -4,7 +4,7 @@ using Rum.Core.Wire;
 namespace Rum.Core.Council.Codec;
 
 /// <summary>Requests as the payload of a control message. One message is one request and nothing behind it.</summary>
-public static class RequestCodec
+internal static class RequestCodec
 {
     /// <summary>No request is longer.</summary>
     public const int BytesMax = 4096;

@@ -3,7 +3,7 @@ using Rum.Core.Wire;
 namespace Rum.Core.Council.Codec;
 
 /// <summary>Results as bytes: a kind, error, message and decree, then the kind's own fields.</summary>
-public static class ResultCodec
+internal static class ResultCodec
 {
     private enum Kind : byte
     {

@@ -4,7 +4,7 @@ namespace Rum.Core.Council.Codec;
 
 // What has changed since an earlier view: members and shards as in a whole one, each shard behind the distance of its
 // number from the one before.
-public static partial class ViewCodec
+internal static partial class ViewCodec
 {
     /// <summary>Writes a change.</summary>
     public static void WriteChange(ref SpanWriter to, ViewChange change)

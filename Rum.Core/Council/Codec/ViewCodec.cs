@@ -6,7 +6,7 @@ namespace Rum.Core.Council.Codec;
 /// Views as bytes. A view travels in fragmented control frames, so a shard takes 3 to 6 bytes: incarnations of silos
 /// stand in a table, shards name them by index.
 /// </summary>
-public static partial class ViewCodec
+internal static partial class ViewCodec
 {
     private const byte Version = 2;
 

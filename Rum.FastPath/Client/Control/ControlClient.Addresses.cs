@@ -7,7 +7,7 @@ using Rum.FastPath.Drivers.Udp;
 namespace Rum.FastPath.Client;
 
 /// <content>Whom it asks.</content>
-public sealed unsafe partial class ControlClient
+internal sealed unsafe partial class ControlClient
 {
     private readonly List<PeerAddress> _addresses;
 

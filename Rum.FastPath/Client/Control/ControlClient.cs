@@ -12,7 +12,7 @@ namespace Rum.FastPath.Client;
 /// request at a time; owned by one thread, which it blocks, or which asks for the end itself (<see cref="Begin"/>).
 /// Never used on the data plane.
 /// </summary>
-public sealed unsafe partial class ControlClient : IDisposable
+internal sealed unsafe partial class ControlClient : IDisposable
 {
     private const int Burst = 32;
     private const int RedirectsAtOnce = 4;

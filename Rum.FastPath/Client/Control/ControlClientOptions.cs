@@ -7,7 +7,7 @@ using Rum.FastPath.Drivers.Udp;
 namespace Rum.FastPath.Client;
 
 /// <summary>Times of a <see cref="ControlClient"/>, and what a simulator replaces.</summary>
-public sealed record ControlClientOptions
+internal sealed record ControlClientOptions
 {
     /// <summary>For asking the council over UDP: follows a silo that names the leader.</summary>
     public static ControlClientOptions ForCouncil { get; } =

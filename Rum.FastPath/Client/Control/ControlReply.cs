@@ -8,4 +8,4 @@ namespace Rum.FastPath.Client;
 /// status.</param>
 /// <param name="Payload">The answer's message; empty where there is none.</param>
 /// <param name="Incarnation">The silo that answered.</param>
-public readonly record struct ControlReply(RumError Error, byte[] Payload, Incarnation Incarnation);
+internal readonly record struct ControlReply(RumError Error, byte[] Payload, Incarnation Incarnation);

@@ -7,7 +7,7 @@ namespace Rum.FastPath.Client;
 /// <summary>
 /// Sends control messages that want no answer, each once: what council members say to each other. One thread.
 /// </summary>
-public sealed unsafe class ControlSender : IDisposable
+internal sealed unsafe class ControlSender : IDisposable
 {
     private readonly IDriver _driver;
     private readonly FrameLink _link;

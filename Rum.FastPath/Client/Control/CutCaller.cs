@@ -6,7 +6,7 @@ using Rum.FastPath.Linux;
 namespace Rum.FastPath.Client;
 
 /// <summary>A silo that takes part in a cut.</summary>
-public readonly record struct CutSilo(PeerAddress Peer, Incarnation Incarnation, string Name);
+internal readonly record struct CutSilo(PeerAddress Peer, Incarnation Incarnation, string Name);
 
 /// <summary>
 /// Leads silos through the steps of a cut: each by all before the next by any, each with its answer of all. Owns its
@@ -14,7 +14,7 @@ public readonly record struct CutSilo(PeerAddress Peer, Incarnation Incarnation,
 /// </summary>
 /// <param name="driver">The way to the silos.</param>
 /// <param name="clockNs">A monotonic clock; null: the system's.</param>
-public sealed unsafe class CutCaller(IDriver driver, Func<long>? clockNs = null) : IDisposable
+internal sealed unsafe class CutCaller(IDriver driver, Func<long>? clockNs = null) : IDisposable
 {
     private const long ResendNs = 4_000_000;
     private readonly FrameLink _link = new(driver);

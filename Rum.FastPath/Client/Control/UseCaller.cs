@@ -10,7 +10,7 @@ namespace Rum.FastPath.Client;
 /// Asks silos how much of their memory is in use and whom they serve, by the Hello that every silo answers to anybody.
 /// Owns its driver. One thread, which it blocks.
 /// </summary>
-public sealed unsafe class UseCaller(IDriver driver) : IDisposable
+internal sealed unsafe class UseCaller(IDriver driver) : IDisposable
 {
     private const long ResendNs = 50_000_000;
     private readonly FrameLink _link = new(driver);

@@ -3,7 +3,7 @@ using Rum.Core;
 namespace Rum.FastPath.Client;
 
 /// <content>What it reports of itself, and the check of its invariants.</content>
-public sealed unsafe partial class PageClient
+internal sealed unsafe partial class PageClient
 {
     /// <inheritdoc/>
     public int Capacity => _slots.Capacity;

@@ -7,7 +7,7 @@ using Rum.FastPath.Keys;
 namespace Rum.FastPath.Client;
 
 /// <content>Its parts, made in the order of their dependencies, and its routes.</content>
-public sealed partial class PageClient
+internal sealed partial class PageClient
 {
     private readonly PageClientOptions _options;
     private readonly StrongBox<PageClientCounters> _counts = new();

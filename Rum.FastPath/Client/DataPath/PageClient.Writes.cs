@@ -8,7 +8,7 @@ namespace Rum.FastPath.Client;
 /// goes to all of them in parallel, as one request (a leg) each, and completes when all have acknowledged it in one
 /// epoch.
 /// </content>
-public sealed unsafe partial class PageClient
+internal sealed unsafe partial class PageClient
 {
     // So that a silo has some to work on while others are on their way, within the credits that it gives.
     private const int WritePagesMax = 32;

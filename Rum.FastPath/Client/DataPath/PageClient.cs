@@ -17,7 +17,7 @@ namespace Rum.FastPath.Client;
 /// (<see cref="Cancel"/>). Owned by one thread, except where a member says otherwise. Allocates only when routes
 /// change.
 /// </summary>
-public sealed unsafe partial class PageClient : IPageChannel, IDisposable
+internal sealed unsafe partial class PageClient : IPageChannel, IDisposable
 {
     /// <summary>The most pages that one read may ask for.</summary>
     public const int ReadPagesMax = FrameCodec.ReadPagesMax;

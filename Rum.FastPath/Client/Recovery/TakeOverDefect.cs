@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Client;
 
 /// <summary>Rules of a successor that a test may switch off.</summary>
-public enum TakeOverDefect : byte
+internal enum TakeOverDefect : byte
 {
     /// <summary>All rules hold.</summary>
     None,

@@ -7,7 +7,7 @@ namespace Rum.FastPath.Client;
 /// Counters of a page client since its start. Read by other threads without a lock: each field is right, together they
 /// may be a moment apart.
 /// </summary>
-public struct PageClientCounters
+internal struct PageClientCounters
 {
     /// <summary>Pages read, zeros included.</summary>
     public long PagesRead;

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Client;
 /// <param name="Incarnation">The incarnation of the silo; requests carry it and answers must.</param>
 /// <param name="Driver">The driver; the page client's to use from then on.</param>
 /// <param name="Peer">The silo's address in the driver's terms.</param>
-public sealed record SiloRoute(Incarnation Incarnation, IDriver Driver, PeerAddress Peer)
+internal sealed record SiloRoute(Incarnation Incarnation, IDriver Driver, PeerAddress Peer)
 {
     /// <summary>
     /// How many pages one write may have there: what the silo said in its answer to Hello; 1 where nobody asked.
@@ -22,4 +22,4 @@ public sealed record SiloRoute(Incarnation Incarnation, IDriver Driver, PeerAddr
 /// </summary>
 /// <param name="Map">The view, laid out.</param>
 /// <param name="Silos">Routes by incarnation, in any order.</param>
-public sealed record ClientRoutes(ShardMap Map, IReadOnlyList<SiloRoute> Silos);
+internal sealed record ClientRoutes(ShardMap Map, IReadOnlyList<SiloRoute> Silos);

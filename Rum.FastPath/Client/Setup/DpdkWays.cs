@@ -9,7 +9,7 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// published. Its own routes are not probed, and suit benchmarks. Used by one thread at a time; a driver that was given
 /// out in a route belongs to the page client from then on.
 /// </summary>
-public sealed class DpdkWays
+internal sealed class DpdkWays
 {
     private sealed class Way(DpdkClientPort port)
     {

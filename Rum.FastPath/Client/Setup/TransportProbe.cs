@@ -8,7 +8,7 @@ namespace Rum.FastPath.Client;
 /// Times a transport without a pager: single pages by random number through a page channel, so many outstanding, polled
 /// without ever blocking. For benchmarks. Owned by one thread.
 /// </summary>
-public sealed unsafe class TransportProbe : IDisposable
+internal sealed unsafe class TransportProbe : IDisposable
 {
     private readonly IPageChannel _channel;
     private readonly SegmentHandle _segment;

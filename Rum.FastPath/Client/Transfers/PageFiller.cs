@@ -11,7 +11,7 @@ namespace Rum.FastPath.Client;
 /// Writes pages of segments that the caller has open for writing, over UDP. It collects one batch while
 /// <see cref="PageTransfers"/> sends the one before. One thread, which it blocks; it also uses the thread pool.
 /// </summary>
-public sealed class PageFiller : IDisposable
+internal sealed class PageFiller : IDisposable
 {
     private const int BatchPages = 1024,
         ViewCheckMs = 5;

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// place where the port's driver copies them out before it returns (vhost, packet sockets), and arrive in the port's
 /// own buffers, from which the room above copies them once.
 /// </summary>
-public sealed class DpdkDriver : IDriver, IBufferedDriver
+internal sealed class DpdkDriver : IDriver, IBufferedDriver
 {
     /// <summary>Frames per burst; longer bursts take several.</summary>
     public const int BurstMax = 64;

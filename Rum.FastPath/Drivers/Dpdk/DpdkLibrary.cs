@@ -9,7 +9,7 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// It is looked for at RUM_DPDK_LIBRARY, beside the program, beside librum.so, and where the system's loader looks. Any
 /// thread.
 /// </summary>
-public static unsafe partial class DpdkLibrary
+internal static unsafe partial class DpdkLibrary
 {
     private const string FileName = "librum_dpdk.so";
     private const string Variable = "RUM_DPDK_LIBRARY";

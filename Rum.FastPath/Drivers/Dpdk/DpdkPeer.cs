@@ -8,7 +8,7 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// its UDP port (0 on raw Ethernet). In text, as a silo publishes itself: "aa:bb:cc:dd:ee:ff" or
 /// "aa:bb:cc:dd:ee:ff@10.0.0.1:7400".
 /// </summary>
-public static class DpdkPeer
+internal static class DpdkPeer
 {
     /// <summary>A peer on raw Ethernet.</summary>
     public static PeerAddress From(ulong mac) => new(0, mac, 0);

@@ -4,7 +4,7 @@ using Rum.FastPath.Memory;
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <content>The data path.</content>
-public sealed unsafe partial class DpdkPort
+internal sealed unsafe partial class DpdkPort
 {
     // Some drivers keep the interrupt mask of all queues in one word.
     private readonly Lock _interruptGate = new();

@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <content>Recovery from a reset, which a virtual function needs after that of its physical function.</content>
-public sealed unsafe partial class DpdkPort
+internal sealed unsafe partial class DpdkPort
 {
     private NativePortSetup _setup;
 

@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <content>Choosing MTU, offloads and interrupts, and starting the port.</content>
-public sealed unsafe partial class DpdkPort
+internal sealed unsafe partial class DpdkPort
 {
     private const int AddressFamilyPacket = 17,
         AddressFamilyXdp = 44;

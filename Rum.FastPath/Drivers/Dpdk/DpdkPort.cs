@@ -4,7 +4,7 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// An Ethernet port of DPDK: what it is, and its queues once <see cref="Start"/> has made them. Started again after a
 /// stop as often as wanted. <see cref="DpdkDriver"/> is the data path.
 /// </summary>
-public sealed unsafe partial class DpdkPort
+internal sealed unsafe partial class DpdkPort
 {
     /// <summary>The most ports of a process.</summary>
     public const int PortsMax = 32;

@@ -7,7 +7,7 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// <param name="BytesReceived">Bytes received.</param>
 /// <param name="Missed">Frames lost for want of descriptors or buffers.</param>
 /// <param name="Errors">Frames that the port found damaged, or could not send.</param>
-public readonly record struct DpdkPortCounters(
+internal readonly record struct DpdkPortCounters(
     long FramesSent,
     long FramesReceived,
     long BytesSent,

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// DPDK's environment layer: started once in a process's life, on a thread of its own that then ends, so that nobody's
 /// CPU affinity is touched. Any thread.
 /// </summary>
-public static unsafe class Eal
+internal static unsafe class Eal
 {
     private static readonly Lock Gate = new();
     private static string[]? _arguments;

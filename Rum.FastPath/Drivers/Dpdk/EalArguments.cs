@@ -4,7 +4,7 @@ namespace Rum.FastPath.Drivers.Dpdk;
 /// Completes EAL arguments so that a user says only what the machine can't know: devices, and --no-huge where there are
 /// no huge pages. What is said is kept.
 /// </summary>
-public static class EalArguments
+internal static class EalArguments
 {
     /// <summary>The arguments with what usually belongs to them.</summary>
     public static string[] Complete(IReadOnlyList<string> said)

@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <summary>How a point of <see cref="HostCheck"/> stands.</summary>
-public enum CheckState
+internal enum CheckState
 {
     /// <summary>As it should be.</summary>
     Good,
@@ -18,14 +18,14 @@ public enum CheckState
 /// <param name="State">How it stands.</param>
 /// <param name="Found">What was found.</param>
 /// <param name="Fixes">Commands, or nothing.</param>
-public sealed record CheckResult(string Point, CheckState State, string Found, params string[] Fixes);
+internal sealed record CheckResult(string Point, CheckState State, string Found, params string[] Fixes);
 
 /// <summary>
 /// Looks at what DPDK needs of a machine: library, huge pages, IOMMU and VFIO, cards and their drivers, NUMA. Reads
 /// files below <paramref name="root"/> only, so that a test can make a machine up; the library is the one thing that is
 /// really loaded.
 /// </summary>
-public sealed class HostCheck(string root = "")
+internal sealed class HostCheck(string root = "")
 {
     private const string EthernetClass = "0x0200";
 

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <summary>What the kernel has of huge pages.</summary>
-public static class HugePages
+internal static class HugePages
 {
     /// <summary>Free pages of a size in KiB (2048, 1048576).</summary>
     public static long Free(int kib, string root = "") =>

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <summary>MAC addresses as numbers: the first byte on the wire is the lowest.</summary>
-public static unsafe class MacAddress
+internal static unsafe class MacAddress
 {
     /// <summary>Everybody on the link.</summary>
     public const ulong Broadcast = 0xFFFF_FFFF_FFFF;

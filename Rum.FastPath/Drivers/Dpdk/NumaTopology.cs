@@ -3,10 +3,10 @@ using System.Globalization;
 namespace Rum.FastPath.Drivers.Dpdk;
 
 /// <summary>A NUMA node and its CPUs, in order.</summary>
-public sealed record NumaNode(int Number, IReadOnlyList<int> Cpus);
+internal sealed record NumaNode(int Number, IReadOnlyList<int> Cpus);
 
 /// <summary>Which CPUs are near which memory and which card. Immutable.</summary>
-public sealed class NumaTopology
+internal sealed class NumaTopology
 {
     private readonly string _root;
 

@@ -6,7 +6,7 @@ using Rum.FastPath.Linux;
 namespace Rum.FastPath.Drivers.SharedMemory;
 
 // The data path.
-public sealed unsafe partial class SharedMemoryClientDriver
+internal sealed unsafe partial class SharedMemoryClientDriver
 {
     /// <summary>How many fruitless tries without a look whether the silo still lives.</summary>
     private const int TriesPerLook = 1024;

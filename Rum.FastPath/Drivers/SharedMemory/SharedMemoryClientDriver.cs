@@ -10,7 +10,7 @@ namespace Rum.FastPath.Drivers.SharedMemory;
 /// <summary>
 /// A client's end of the shared-memory transport: one connection to one silo of this machine. This file is the set-up.
 /// </summary>
-public sealed unsafe partial class SharedMemoryClientDriver : IDriver
+internal sealed unsafe partial class SharedMemoryClientDriver : IDriver
 {
     /// <summary>The silo. There is only one, so addresses of frames to send are not looked at.</summary>
     public static readonly PeerAddress Silo = new(0, 0, 0x53484D);

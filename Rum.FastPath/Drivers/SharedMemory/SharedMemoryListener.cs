@@ -6,7 +6,7 @@ namespace Rum.FastPath.Drivers.SharedMemory;
 /// A silo's Unix socket. Its directory belongs to this user alone (0700); a lock beside the socket says who owns the
 /// path, so that a socket left by a silo that died is replaced and one in use never is.
 /// </summary>
-public sealed unsafe class SharedMemoryListener : IDisposable
+internal sealed unsafe class SharedMemoryListener : IDisposable
 {
     private const int Backlog = 64;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;

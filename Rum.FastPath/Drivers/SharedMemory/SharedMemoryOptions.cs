@@ -1,7 +1,7 @@
 namespace Rum.FastPath.Drivers.SharedMemory;
 
 /// <summary>Settings of a <see cref="SharedMemoryServerDriver"/>.</summary>
-public sealed record SharedMemoryOptions
+internal sealed record SharedMemoryOptions
 {
     /// <summary>
     /// Entries per ring, a power of two. 128 pages in flight are 549 KB a direction: they stay in a core's L2 cache.

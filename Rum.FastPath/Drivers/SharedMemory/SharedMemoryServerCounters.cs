@@ -3,7 +3,7 @@ namespace Rum.FastPath.Drivers.SharedMemory;
 /// <summary>
 /// What became of a silo's shared-memory clients since the start. Read by other threads without a lock.
 /// </summary>
-public struct SharedMemoryServerCounters
+internal struct SharedMemoryServerCounters
 {
     /// <summary>Connections made.</summary>
     public long Opened;

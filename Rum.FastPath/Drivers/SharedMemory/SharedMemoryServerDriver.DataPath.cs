@@ -5,7 +5,7 @@ using Rum.FastPath.Linux;
 namespace Rum.FastPath.Drivers.SharedMemory;
 
 // The data path.
-public sealed unsafe partial class SharedMemoryServerDriver
+internal sealed unsafe partial class SharedMemoryServerDriver
 {
     private DriverCounters _counters;
     private int _receives;

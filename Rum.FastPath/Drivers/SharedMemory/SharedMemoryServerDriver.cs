@@ -14,7 +14,7 @@ namespace Rum.FastPath.Drivers.SharedMemory;
 /// <see cref="ReceivesPerLook"/> receives. Payloads received lie in memory that the client can still alter: who decodes
 /// one copies it first.
 /// </remarks>
-public sealed unsafe partial class SharedMemoryServerDriver : IDriver
+internal sealed unsafe partial class SharedMemoryServerDriver : IDriver
 {
     /// <summary>
     /// How many receives without a look at the sockets: a new client waits some tens of microseconds, a frame pays less

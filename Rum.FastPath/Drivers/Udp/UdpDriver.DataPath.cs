@@ -6,7 +6,7 @@ using Rum.FastPath.Linux;
 namespace Rum.FastPath.Drivers.Udp;
 
 /// <content>Sends bursts with <c>sendmmsg</c>, and receives them with <c>recvmmsg</c>.</content>
-public sealed unsafe partial class UdpDriver
+internal sealed unsafe partial class UdpDriver
 {
     // What one message may carry with either version of IP. The kernel also allows at most 64 segments.
     private const int MessageBytesMax = 65_535 - 40 - 8;

@@ -5,7 +5,7 @@ using Rum.FastPath.Linux;
 namespace Rum.FastPath.Drivers.Udp;
 
 /// <content>A program of the kernel's packet filter, which runs before a datagram is queued.</content>
-public sealed unsafe partial class UdpDriver : IFilteringDriver
+internal sealed unsafe partial class UdpDriver : IFilteringDriver
 {
     private const int UdpHeader = 8;
 

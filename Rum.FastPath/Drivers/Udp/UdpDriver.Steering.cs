@@ -6,7 +6,7 @@ using Rum.FastPath.Memory;
 namespace Rum.FastPath.Drivers.Udp;
 
 /// <content>Several sockets at one port, among which the kernel chooses by a frame's type and engine.</content>
-public sealed unsafe partial class UdpDriver
+internal sealed unsafe partial class UdpDriver
 {
     private ControlSocket? _control;
 

@@ -9,7 +9,7 @@ namespace Rum.FastPath.Drivers.Udp;
 /// Frames as UDP datagrams over one non-blocking socket, IPv4 or IPv6 (an IPv6 wildcard socket serves both). Bursts use
 /// segmentation and receive offload where the kernel has them. This file is the set-up.
 /// </summary>
-public sealed unsafe partial class UdpDriver : IDriver
+internal sealed unsafe partial class UdpDriver : IDriver
 {
     /// <summary>Frames per system call; longer bursts take several.</summary>
     public const int BurstMax = 64;

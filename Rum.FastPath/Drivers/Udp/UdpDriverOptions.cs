@@ -3,7 +3,7 @@ using Rum.Core;
 namespace Rum.FastPath.Drivers.Udp;
 
 /// <summary>Settings of a <see cref="UdpDriver"/>.</summary>
-public sealed record UdpDriverOptions
+internal sealed record UdpDriverOptions
 {
     /// <summary>The smallest <see cref="MaxPayload"/>.</summary>
     public const int MaxPayloadMin = DriverTraits.MaxPayloadMin;

@@ -7,7 +7,7 @@ using Rum.FastPath.Linux;
 namespace Rum.FastPath.Drivers.Udp;
 
 /// <summary>How much payload a frame may carry on a path without being cut up by IP.</summary>
-public static unsafe class UdpPath
+internal static unsafe class UdpPath
 {
     private const int UdpHeader = 8,
         Ipv4Header = 20,

@@ -11,7 +11,7 @@ namespace Rum.FastPath.Drivers.Udp;
 /// socket it was met on: High and Low are the IPv6 address (an IPv4 one mapped to ::ffff:a.b.c.d) in network order;
 /// Extra is port | scope id shifted left by 16.
 /// </summary>
-public static unsafe class UdpPeer
+internal static unsafe class UdpPeer
 {
     /// <summary>Bytes for a socket address of either family.</summary>
     public const int SocketAddressMax = 28;

@@ -7,7 +7,7 @@ namespace Rum.FastPath.Server;
 /// for its answer or get it again. What a request may do twice is the council's business; this spares the way. Bounded;
 /// any thread.
 /// </summary>
-public sealed class ControlMemory
+internal sealed class ControlMemory
 {
     /// <summary>Answers remembered; the oldest go first.</summary>
     public const int AnswersMax = 1024;

@@ -5,7 +5,7 @@ using Rum.FastPath.Drivers;
 namespace Rum.FastPath.Server;
 
 /// <summary>Where the page server hands the control requests that arrive on its drivers.</summary>
-public interface IControlSink
+internal interface IControlSink
 {
     /// <summary>
     /// Takes a request; called on the data thread, so it must only queue it. False: the queue is full; the request is
@@ -31,7 +31,7 @@ public interface IControlSink
 /// <param name="Slot">The sender's request slot.</param>
 /// <param name="Counter">The request's number in the slot.</param>
 /// <param name="Payload">The message; the taker's to keep.</param>
-public sealed record ControlRequest(ControlOrigin Origin, ulong Session, uint Slot, uint Counter, byte[] Payload)
+internal sealed record ControlRequest(ControlOrigin Origin, ulong Session, uint Slot, uint Counter, byte[] Payload)
 {
     /// <summary>The cluster generation that the sender belongs to, 0 where it belongs to none yet.</summary>
     public uint Generation { get; init; }
@@ -44,4 +44,4 @@ public sealed record ControlRequest(ControlOrigin Origin, ulong Session, uint Sl
 }
 
 /// <summary>Which of the server's drivers and which peer.</summary>
-public readonly record struct ControlOrigin(int Driver, PeerAddress Peer);
+internal readonly record struct ControlOrigin(int Driver, PeerAddress Peer);

@@ -10,7 +10,7 @@ namespace Rum.FastPath.Server;
 /// (<see cref="AnswerParts"/>). Its bytes stay where they are, so drivers send from them, and one answer serves any
 /// number of those who ask the same.
 /// </summary>
-public sealed unsafe class LongAnswer
+internal sealed unsafe class LongAnswer
 {
     private readonly byte[] _bytes;
 

@@ -5,7 +5,7 @@ using Rum.FastPath.Server.Pool;
 namespace Rum.FastPath.Server;
 
 /// <content>Trims, and reads and writes that do not come as requests.</content>
-public sealed unsafe partial class PagePool
+internal sealed unsafe partial class PagePool
 {
     /// <summary>
     /// Reads a page: its image (null: zeros) and version. The image is valid until the next call that changes the pool.

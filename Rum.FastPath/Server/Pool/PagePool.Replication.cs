@@ -6,7 +6,7 @@ using Rum.FastPath.Server.Pool;
 namespace Rum.FastPath.Server;
 
 /// <content>What leaves the pool as a whole or enters it so: lists, cuts, clones, and what a learner adopts.</content>
-public sealed unsafe partial class PagePool
+internal sealed unsafe partial class PagePool
 {
     /// <summary>The end of a list.</summary>
     public const ulong ListEnd = FrameCodec.ListEnd;

@@ -5,7 +5,7 @@ using Rum.FastPath.Server.Pool;
 namespace Rum.FastPath.Server;
 
 /// <content>Segments: their fences, and dropping them, their pages, or a shard.</content>
-public sealed unsafe partial class PagePool
+internal sealed unsafe partial class PagePool
 {
     /// <summary>
     /// Records the write token of a segment. Ok: it is the fence now (or was already). Fenced: a later one is, in

@@ -10,7 +10,7 @@ namespace Rum.FastPath.Server;
 /// The pages of one engine of a silo, with their segments, limits and snapshots. All tables are native memory of fixed
 /// reserved size; after construction nothing is allocated on the managed heap. Owned by one thread.
 /// </summary>
-public sealed unsafe partial class PagePool : IDisposable
+internal sealed unsafe partial class PagePool : IDisposable
 {
     // So many sparse pages may pass a limit for each engine; the reserve has room for them.
     private const int AdmittedUnseenMax = 16;

@@ -5,7 +5,7 @@ namespace Rum.FastPath.Server;
 /// <summary>
 /// The sizes of a <see cref="PagePool"/>; all memory for them is reserved at start and used as it is needed.
 /// </summary>
-public sealed record PagePoolOptions
+internal sealed record PagePoolOptions
 {
     /// <summary>Bytes of pages that may be charged to this silo.</summary>
     public required long CapacityBytes { get; init; }

@@ -8,7 +8,7 @@ namespace Rum.FastPath.Server;
 /// An extent of a cut: which of its pages have images, and where. Filled on the data thread, read by whoever saves it;
 /// see <see cref="CutReader"/>.
 /// </summary>
-public sealed unsafe class CutExtent
+internal sealed unsafe class CutExtent
 {
     private readonly ushort[] _pages = new ushort[Layout.PagesPerExtent];
     private readonly PageVersion[] _versions = new PageVersion[Layout.PagesPerExtent];

@@ -6,7 +6,7 @@ namespace Rum.FastPath.Server;
 /// Goes through a cut that the page server keeps, extent by extent. The data thread is asked for lists only, some tens
 /// of microseconds each; the images are copied by the caller's thread from where they stand. One task.
 /// </summary>
-public sealed class CutReader(PageServer server, ulong cut)
+internal sealed class CutReader(PageServer server, ulong cut)
 {
     private readonly CutExtent _extent = new();
     private int _engine,

@@ -6,7 +6,7 @@ namespace Rum.FastPath.Server;
 /// Pages that this silo had before it ended, or had saved: a cache of bytes for learning. It may be as old and as
 /// incomplete as it likes: an image counts only where its version is the very one that the lead has now.
 /// </summary>
-public interface IOldPages
+internal interface IOldPages
 {
     /// <summary>Whether there may be pages of an extent. Asked on the data thread: it must answer at once.</summary>
     bool Has(SegmentId segment, uint extent);

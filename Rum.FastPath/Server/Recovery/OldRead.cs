@@ -7,7 +7,7 @@ namespace Rum.FastPath.Server;
 /// A look for consecutive pages in <see cref="IOldPages"/>. Belongs to who looks from its beginning to
 /// <see cref="Complete"/>, else to the data thread.
 /// </summary>
-public sealed class OldRead
+internal sealed class OldRead
 {
     /// <summary>Pages that one may ask for.</summary>
     public const int PagesMax = 64;

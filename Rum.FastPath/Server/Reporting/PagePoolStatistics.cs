@@ -10,7 +10,7 @@ namespace Rum.FastPath.Server;
 /// <param name="Segments">Live segments.</param>
 /// <param name="Extents">Extents with a record.</param>
 /// <param name="HugePages">Whether the arena may use huge pages.</param>
-public readonly record struct PagePoolStatistics(
+internal readonly record struct PagePoolStatistics(
     long PagesStored,
     long SparsePagesStored,
     long FramesFree,

@@ -5,7 +5,7 @@ namespace Rum.FastPath.Server;
 /// and the newest <see cref="Kept"/> notes stay. The server's thread adds, any thread looks; a note that is replaced at
 /// that moment may be of two halves.
 /// </summary>
-public sealed class PageSamples
+internal sealed class PageSamples
 {
     /// <summary>How many pages one note stands for.</summary>
     public const int Every = 64;

@@ -7,7 +7,7 @@ namespace Rum.FastPath.Server;
 /// Counters of a page server since its start. Read by other threads without a lock: each field is right, together they
 /// may be a moment apart.
 /// </summary>
-public struct PageServerCounters
+internal struct PageServerCounters
 {
     /// <summary>Pages answered, zeros included.</summary>
     public long PagesRead;

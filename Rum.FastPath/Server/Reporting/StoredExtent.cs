@@ -6,4 +6,4 @@ namespace Rum.FastPath.Server;
 /// <param name="Segment">Its segment.</param>
 /// <param name="Extent">Its number in the segment.</param>
 /// <param name="Newest">No page of the segment here is newer.</param>
-public readonly record struct StoredExtent(SegmentId Segment, uint Extent, PageVersion Newest);
+internal readonly record struct StoredExtent(SegmentId Segment, uint Extent, PageVersion Newest);

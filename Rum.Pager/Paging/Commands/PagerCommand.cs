@@ -6,7 +6,7 @@ namespace Rum.Pager.Paging;
 /// What an application thread asks of the engine. The fields below the result are the engine's own while it works on
 /// it.
 /// </summary>
-public sealed class PagerCommand
+internal sealed class PagerCommand
 {
     /// <summary>What to do.</summary>
     public PagerCommandKind Kind;
@@ -93,7 +93,7 @@ public sealed class PagerCommand
 }
 
 /// <summary>The kinds of command; each is a method of <see cref="IPager"/>.</summary>
-public enum PagerCommandKind
+internal enum PagerCommandKind
 {
     /// <summary><see cref="IPager.Map"/>.</summary>
     Map,

@@ -5,7 +5,7 @@ using Rum.FastPath.Client;
 namespace Rum.Pager.Paging;
 
 // How an engine is made and ended, and what other threads read from it.
-public sealed partial class PagerEngine
+internal sealed partial class PagerEngine
 {
     /// <summary>
     /// Slots the mapper must provide: twice the cache, so that a run of holes is always found.

@@ -8,7 +8,7 @@ namespace Rum.Pager.Paging;
 /// one owner feeds it faults and commands, calls <see cref="Step"/>, and gives it a machine (<see cref="IPageMapper"/>)
 /// and pages (<see cref="IPageChannel"/>). After its start it allocates only for each region.
 /// </summary>
-public sealed partial class PagerEngine : IDisposable
+internal sealed partial class PagerEngine : IDisposable
 {
     private readonly IPageMapper _mapper;
     private readonly IPageChannel _channel;

@@ -7,7 +7,7 @@ namespace Rum.Pager.Paging;
 /// simulator with plain memory. Called by one thread. Counts are in pages; transfers do a front part and say how much
 /// (<paramref name="done"/>) when they meet an obstacle.
 /// </summary>
-public unsafe interface IPageMapper
+internal unsafe interface IPageMapper
 {
     /// <summary>Whether pages can be moved; else they are copied (kernels before 6.8).</summary>
     bool Moves { get; }
@@ -109,7 +109,7 @@ public unsafe interface IPageMapper
 }
 
 /// <summary>How a mapping request ended.</summary>
-public enum MapOutcome
+internal enum MapOutcome
 {
     /// <summary>All done.</summary>
     Done,

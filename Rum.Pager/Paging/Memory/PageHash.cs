@@ -17,7 +17,7 @@ namespace Rum.Pager.Paging;
 /// linear in the key of the other word of that pair, so exactly one of its 2^64 values makes them collide.
 /// Without PCLMULQDQ the sum is over integers (NH, also 2^-64), and one CLNH product shortens its 128 bits.
 /// </remarks>
-public sealed unsafe class PageHash
+internal sealed unsafe class PageHash
 {
     private const int PageWords = Layout.PageSize / sizeof(ulong);
 

@@ -6,7 +6,7 @@ namespace Rum.Pager.Paging;
 /// Some page faults, for traces: one in <see cref="Every"/>, and each that took <see cref="SlowNs"/>.
 /// Engines add them, and one other thread takes them. A sample is left out if the ring is full or busy.
 /// </summary>
-public sealed class FaultSamples
+internal sealed class FaultSamples
 {
     /// <summary>Of so many faults one is kept, beginning with the first.</summary>
     public const int Every = 1000;

@@ -1,7 +1,7 @@
 namespace Rum.Pager.Paging;
 
 /// <summary>What the engine tells its owner. Called by the engine's thread.</summary>
-public interface IPagerEvents
+internal interface IPagerEvents
 {
     /// <summary>A command ended; its result stands in it.</summary>
     void Completed(PagerCommand command);

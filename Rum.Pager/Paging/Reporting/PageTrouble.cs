@@ -10,7 +10,7 @@ namespace Rum.Pager.Paging;
 /// <param name="WaitedNs">For how long.</param>
 /// <param name="NoRoom">It was not asked for: the cache is full of pages that a lost shard can't take;
 /// <paramref name="Status"/> is theirs.</param>
-public readonly record struct PageTrouble(
+internal readonly record struct PageTrouble(
     FastPath.Client.SegmentHandle Segment,
     long Page,
     bool Writing,

@@ -4,7 +4,7 @@ using Rum.Core.Cache;
 namespace Rum.Pager.Paging;
 
 /// <summary>Settings of the engine.</summary>
-public sealed record PagerEngineOptions
+internal sealed record PagerEngineOptions
 {
     /// <summary>Local pages in all: slots, landing buffers and resident pages. At least 16.</summary>
     public required int CachePages { get; init; }

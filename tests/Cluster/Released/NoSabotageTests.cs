@@ -16,7 +16,7 @@ public sealed class NoSabotageTests
         [
             .. from library in (Assembly[])
                 [typeof(PageServer).Assembly, typeof(SeatDrive).Assembly, Assembly.Load("Rum.Pager")]
-            from type in library.GetExportedTypes()
+            from type in library.GetTypes()
             from property in type.GetProperties()
             where property.PropertyType.IsEnum && property.PropertyType.Name.EndsWith("Defect")
             select property,

@@ -6,7 +6,7 @@ namespace Rum.Tests.Simulated;
 /// What a simulated link does to the frames that travel over it, in one direction. Rates are probabilities from 0 to 1.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkSettings
+internal sealed record LinkSettings
 {
     /// <summary>A link that only delays.</summary>
     public static readonly LinkSettings Perfect = new();

@@ -9,7 +9,7 @@ namespace Rum.Tests.Simulated;
 /// An end point of a <see cref="SimulatedNetwork"/>. Must be polled: nothing happens while nobody advances time.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed unsafe class SimulatedDriver : IDriver
+internal sealed unsafe class SimulatedDriver : IDriver
 {
     private readonly SimulatedNetwork _network;
     private readonly Queue<nint> _inbox = new();

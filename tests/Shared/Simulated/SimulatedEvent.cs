@@ -10,7 +10,7 @@ namespace Rum.Tests.Simulated;
 /// <param name="Frame">The frame's number in the order of sending; copies share it.</param>
 /// <param name="Bytes">Its length.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SimulatedEvent(
+internal readonly record struct SimulatedEvent(
     long TimeNs,
     SimulatedEventKind Kind,
     int From,
@@ -21,7 +21,7 @@ public readonly record struct SimulatedEvent(
 
 /// <summary>The kinds of <see cref="SimulatedEvent"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public enum SimulatedEventKind : byte
+internal enum SimulatedEventKind : byte
 {
     /// <summary>Taken from a sender.</summary>
     Sent,

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Rum.Tests.Simulated;
 
 // What happens to a datagram on its way.
-public sealed unsafe partial class SimulatedNetwork
+internal sealed unsafe partial class SimulatedNetwork
 {
     /// <summary>A datagram on its way or in an inbox; native, pooled.</summary>
     internal struct Datagram

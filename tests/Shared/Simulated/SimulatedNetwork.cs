@@ -12,7 +12,7 @@ namespace Rum.Tests.Simulated;
 /// moment has passed. Not thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed unsafe partial class SimulatedNetwork : IDisposable
+internal sealed unsafe partial class SimulatedNetwork : IDisposable
 {
     /// <summary>Bytes of the longest datagram, legal or not.</summary>
     internal const int FrameBytesMax = FrameHeader.Size + Layout.PageSize + 64;

@@ -6,7 +6,7 @@ namespace Rum.Tests.Simulated;
 
 /// <summary>Settings of a <see cref="SimulatedNetwork"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SimulatedNetworkOptions
+internal sealed record SimulatedNetworkOptions
 {
     /// <summary>Payload bytes per frame, at most a page.</summary>
     public int MaxPayload { get; init; } = Layout.PageSize;

@@ -23,6 +23,14 @@ public sealed class LayerTests
     }
 
     [Fact]
+    public void At_most_200_types_are_public() =>
+        Assert.InRange(
+            SourceRuleTests.Files("PublicAPI.*.txt").SelectMany(File.ReadLines).Count(static line => line is [not '#', ..] && !line.Contains("->")),
+            1,
+            200
+        );
+
+    [Fact]
     public void A_project_compiles_only_its_own_files() =>
         Assert.All([.. s_projects, "tests/Directory.Build.props"], static it => Assert.Empty(Included(it, "Compile")));
 

@@ -144,14 +144,14 @@ apps: native $(addprefix $(OUT)/bin/,$(APPS) $(if $(LUA),rum-lua)) $(OUT)/lib/li
 
 LINK := -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN/../lib' -lrum -lpthread -lm
 
-$(OUT)/bin/rum-lua: $(wildcard apps/lua/*) Rum.Pager/Native/share.h $(HEADERS) | native
+$(OUT)/bin/rum-lua: $(wildcard apps/lua/*) Rum.Client/Pager/Native/share.h $(HEADERS) | native
 	@mkdir -p $(@D)
 	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) -I$(OUT)/include $$(pkg-config --cflags lua5.4) -o $@ $(wildcard apps/lua/*.c) $(LINK) $$(pkg-config --libs lua5.4)
 
 # SQLite's extension finds librum.so beside it.
-$(OUT)/lib/librum_sqlite.so: $(wildcard Rum.Sqlite/*/*.[ch]) $(HEADERS) | native
+$(OUT)/lib/librum_sqlite.so: $(wildcard Rum.Client/Sqlite/*/*.[ch]) $(HEADERS) | native
 	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) -I$(OUT)/include -shared -fPIC -fvisibility=hidden \
-	    -Wl,-soname,librum_sqlite.so -o $@ $(wildcard Rum.Sqlite/*/*.c) -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN' -lrum -lpthread
+	    -Wl,-soname,librum_sqlite.so -o $@ $(wildcard Rum.Client/Sqlite/*/*.c) -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN' -lrum -lpthread
 
 .SECONDEXPANSION:
 $(OUT)/bin/%: $$(wildcard apps/samples/%/*.c apps/samples/%/*.cpp apps/samples/%/*.h) $(HEADERS) | native

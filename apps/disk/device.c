@@ -15,7 +15,7 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "../../Rum.Pager/Native/volume.h"
+#include "../../Rum.Client/Pager/Native/volume.h"
 #include "allocation.h"
 #include "protocol.h"
 #include "system.h"

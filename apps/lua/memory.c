@@ -7,7 +7,7 @@
 
 #include <rum.h>
 
-#include "../../Rum.Pager/Native/share.h"
+#include "../../Rum.Client/Pager/Native/share.h"
 
 static struct rum_space heap;
 

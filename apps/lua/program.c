@@ -10,7 +10,7 @@
 
 #include <rum.h>
 
-/* Rum.Pager/Abi/ProgramExports.cs. */
+/* Rum.Client/Pager/Abi/ProgramExports.cs. */
 int rum_client_program_read(const char *name, int count, char **words, struct program *program);
 int rum_client_program_serve(void);
 int rum_client_program_stop(void);

@@ -1,5 +1,5 @@
 /*
- * rum-lua is run as the servers are. The library does the work (Rum.Pager/Programs): settings, log, web pages, name and
+ * rum-lua is run as the servers are. The library does the work (Pager/Programs): settings, log, web pages, name and
  * standby. Here is what is the process's own: exit codes and SIGTERM.
  */
 #ifndef RUM_LUA_PROGRAM_H

@@ -25,10 +25,7 @@ public sealed partial class InternalsTests
         );
         Assert.Equal(
             ["Internals", "SessionState"],
-            ((string[])["Rum.KeyValue", "apps/kvs"])
-                .SelectMany(folder =>
-                    Directory.GetFiles(Path.Combine(root, folder), "*.cs", SearchOption.AllDirectories)
-                )
+            Directory.GetFiles(Path.Combine(root, "apps/kvs"), "*.cs", SearchOption.AllDirectories)
                 .Where(static file => ByName().IsMatch(File.ReadAllText(file)))
                 .Select(static file => Path.GetFileName(file).Split('.')[0])
                 .Distinct()

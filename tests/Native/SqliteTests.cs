@@ -1,6 +1,6 @@
 namespace Rum.Native.Tests;
 
-/// <summary>SQLite's extension (Rum.Sqlite/Extension/) in Debian's sqlite3 and Python.</summary>
+/// <summary>SQLite's extension (Rum.Client/Sqlite/Extension/) in Debian's sqlite3 and Python.</summary>
 public sealed class SqliteTests(NativePrograms programs)
 {
     [Fact]

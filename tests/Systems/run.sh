@@ -64,7 +64,7 @@ scenario_sources() {
     ln -s /usr/include/{lua5.1,sodium,sodium.h,sqlite3.h,sqlite3ext.h,x86_64-linux-gnu/lua5.1-deb-multiarch.h} "$root/"
     cp -r /usr/include/openssl /usr/include/x86_64-linux-gnu/openssl "$root/"
     local source count=0 failed=0
-    for source in {Rum.*/*,Rum.*/*/Native,bench,apps/*,apps/*/*}/*.c; do
+    for source in {Rum.Client/*/*,Rum.FastPath/*/Native,apps/kvs/*/*/Native,bench,apps/*,apps/*/*}/*.c; do
         case $source in bench/dpdk.c | apps/lua/*) continue ;; esac
         old_gcc -O2 -D_FORTIFY_SOURCE=2 -Wall -Wextra -Werror -isystem "$root" -S -o /dev/null "$source" || failed=1
         count=$((count + 1))

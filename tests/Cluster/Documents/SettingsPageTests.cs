@@ -41,7 +41,7 @@ public sealed class SettingsPageTests
     [Fact]
     public void EachVariableOfAProgramStandsThere()
     {
-        string source = File.ReadAllText(Path.Combine(Repository.Root, "Rum.Pager", "Common", "Variables.cs"));
+        string source = File.ReadAllText(Path.Combine(Repository.Root, "Rum.Client/Pager/Common/Variables.cs"));
         IEnumerable<string> read = Regex
             .Matches(source[..source.IndexOf("];", StringComparison.Ordinal)], "\"(RUM_[A-Z_]+)\"")
             .Select(static name => name.Groups[1].Value);

@@ -1,6 +1,6 @@
 /* Under rum run: sends seeded, damaged messages to its own job's pager, and then checks its memory. */
 #define WITHOUT_LIBRUM
-#include "../../../Rum.Pager/Preload/protocol.h"
+#include "../../../Rum.Client/Pager/Preload/protocol.h"
 #include "../../Native/programs/check.h"
 
 #include <sys/socket.h>

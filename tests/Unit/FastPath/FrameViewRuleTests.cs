@@ -66,14 +66,12 @@ public sealed unsafe partial class FrameViewRuleTests
         [
             .. from pattern in (string[])["Rum.*", "apps"]
             from folder in Directory.GetDirectories(Repository.Root, pattern)
-            where
-                Directory
-                    .GetFiles(folder, "*.cs", SearchOption.AllDirectories)
-                    .Any(static file => HeaderUse().IsMatch(File.ReadAllText(file)))
-            select Path.GetFileName(folder),
+            from file in Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories)
+            where HeaderUse().IsMatch(File.ReadAllText(file))
+            select Path.GetRelativePath(Repository.Root, file),
         ];
-        Assert.Contains("Rum.FastPath", users);
-        Assert.Empty(users.Except(["Rum.FastPath", "Rum.Pager"]));
+        Assert.NotEmpty(users);
+        Assert.All(users, static file => Assert.Matches("^Rum.(FastPath|Client/Pager)/", file));
     }
 
     private static IEnumerable<string> AmbiguousUses(Type type) =>

@@ -17,7 +17,10 @@ public sealed class LayerTests
     public void A_project_references_only_lower_ones(string project)
     {
         string[][] lines = LayerDrawing.Words(LayerDrawing.Block("internals/architecture.md", "projects"));
-        int LineOf(string path) => Array.FindIndex(lines, line => line.Any(folder => path.StartsWith($"{folder}/")));
+        int LineOf(string path) =>
+            lines.SelectMany(static line => line).Where(folder => path.StartsWith($"{folder}/")).MaxBy(static folder => folder.Length) is { } innermost
+                ? Array.FindIndex(lines, line => line.Contains(innermost))
+                : -1;
         Assert.True(LineOf(project) >= 0, $"docs/internals/architecture.md does not draw {project}");
         Assert.DoesNotContain(Included(project, "ProjectReference"), used => LineOf(used) <= LineOf(project));
     }
@@ -28,6 +31,13 @@ public sealed class LayerTests
             SourceRuleTests.Files("PublicAPI.*.txt").SelectMany(File.ReadLines).Count(static line => line is [not '#', ..] && !line.Contains("->")),
             1,
             200
+        );
+
+    [Fact]
+    public void The_product_has_five_folders() =>
+        Assert.Equal(
+            ["Rum.Client", "Rum.Core", "Rum.FastPath", "Rum.Grains", "Rum.Silo"],
+            s_projects.Select(static path => path.Split('/')[0]).Where(static it => it.StartsWith("Rum.")).Distinct().Order()
         );
 
     [Fact]

@@ -14,11 +14,13 @@ internal sealed partial class SourceRooms(LayerDrawing drawing)
     /// <summary>All that must be drawn.</summary>
     public IEnumerable<string> Names => _sources.Select(static source => source.Room).Distinct();
 
-    /// <summary>All C# files under a folder.</summary>
+    /// <summary>All C# files under a folder, except for those of nested projects.</summary>
     public void AddFolder(string folder)
     {
-        foreach (string file in Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories))
+        foreach (string file in Directory.GetFiles(folder, "*.cs"))
             Add(file, File.ReadAllText(file));
+        foreach (string inner in Directory.GetDirectories(folder).Where(static it => Directory.GetFiles(it, "*.csproj") is []))
+            AddFolder(inner);
     }
 
     /// <summary>One file.</summary>

@@ -15,9 +15,10 @@ project=$source/apps/rum
 # Where it was before 0.3.0.
 [ -d "$project" ] || project=$source/Rum.Cli
 # A release keeps its sources and packages, but is built for this checkout's .NET, so that one SDK is enough.
-# That SDK has new warnings, and would give the shared library another name than the release expects.
+# That SDK has new warnings, and gives the shared library a prefix that releases before 0.4.0 do not expect.
+prefix=$(grep -qs 'libRum\.Pager\.so' "$source/eng/Native.targets" && echo true || echo false)
 cp global.json "$source/"
 sed -i -e "s|<TargetFramework>.*|$(grep -o '<TargetFramework>.*' Directory.Build.props)|" \
-    -e 's|<TreatWarningsAsErrors>.*|<UseNativeLibPrefix>false</UseNativeLibPrefix>|' "$source/Directory.Build.props"
+    -e "s|<TreatWarningsAsErrors>.*|<UseNativeLibPrefix>$prefix</UseNativeLibPrefix>|" "$source/Directory.Build.props"
 dotnet publish "$project" -p:RunAnalyzers=false -p:RumReadyToRun=false -o "$built.new" 9>&-
 mv "$built.new" "$built"

@@ -1,13 +1,10 @@
-/* Reads a published name with the library of a release that knows no publishing. */
+/* Reads a published name with the library of a release, which may know no publishing. */
 #include "versions.h"
-
-#include <dlfcn.h>
 
 int main(void)
 {
     size_t size = 0;
     Location anywhere = {0};
-    CHECK(dlsym(RTLD_DEFAULT, "rum_publish") == NULL, "this is not an old library");
     begin();
     CHECK(rum_open("prices", RUM_WRITE, NULL) == NULL && strstr(rum_last_error(), "published") != NULL, "a writer");
     void *version = rum_open("prices", RUM_READ, &size);

@@ -24,6 +24,8 @@ public sealed class UpgradeTests
     [InlineData("321941c7", "orleans", true)]
     [InlineData("a914b0a0", "static", true)]
     [InlineData("a914b0a0", "orleans", true)]
+    [InlineData("f305667e", "static", true)]
+    [InlineData("f305667e", "orleans", true)]
     [Trait("kind", "long")]
     public async Task A_cluster_of_a_release_gets_this_version_and_keys(string release, string plane, bool hadKeys)
     {
@@ -70,12 +72,19 @@ public sealed class UpgradeTests
             if (plane == "orleans" && isBefore020)
                 environment["RUM_START_TIMEOUT"] = "60";
             string watch = NativeProgram.CompileOwn("watch", directory);
-            using (NativeProgram watcher = NativeProgram.Start(watch, environment, "too_old"))
+            bool isBefore040 = release != "f305667e";
+            if (isBefore040)
+            {
+                using NativeProgram watcher = NativeProgram.Start(watch, environment, "too_old");
                 Assert.True(await watcher.ExitAsync() == 0, WithLogs(watcher.Output));
+            }
             for (int silo = 0; silo < Silos; silo++)
             {
-                using (NativeProgram publisher = NativeProgram.Start(versions, environment, "too_old"))
+                if (isBefore040)
+                {
+                    using NativeProgram publisher = NativeProgram.Start(versions, environment, "too_old");
                     Assert.True(await publisher.ExitAsync() == 0, WithLogs(publisher.Output));
+                }
                 // These releases have no clones.
                 if (isBefore020)
                 {

@@ -18,12 +18,16 @@ public sealed class PublishTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Theory]
-    [InlineData("orleans")]
-    [InlineData("static")]
-    public async Task Each_tenant_has_its_own_versions_and_a_released_program_gets_a_whole_one(string plane)
+    [InlineData("orleans", "f305667e")]
+    [InlineData("static", "f305667e")]
+    [InlineData("static", "a914b0a0")]
+    public async Task Each_tenant_has_its_own_versions_and_a_released_program_gets_a_whole_one(
+        string plane,
+        string release
+    )
     {
         string root = _directory.File("root"),
-            old = await ReleaseBuilds.GetAsync("a914b0a0");
+            old = await ReleaseBuilds.GetAsync(release);
         ClusterKeys.Create(root);
         using var cluster = new TestCluster(1, "--plane", plane) { KeyFile = root };
         using var programs = new VersionPrograms(cluster);
@@ -36,6 +40,7 @@ public sealed class PublishTests : IDisposable
             new(programs.Environment) { ["LD_LIBRARY_PATH"] = old }
         );
         await reader.WaitForAsync($"opened 0 {first}");
+        Assert.Contains(old, File.ReadAllText($"/proc/{reader.Id}/maps"));
         string second = (await PublishAsync(writer, 0)).Digest;
         Assert.Equal(["superseded", "published"], await VersionsAsync());
 

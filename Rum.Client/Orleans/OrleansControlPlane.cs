@@ -97,10 +97,7 @@ public sealed class OrleansControlPlane : IRumControlPlane
         return SiloIds.SilosOfGateways(await gateways.GetGateways().WaitAsync(cancellation).ConfigureAwait(false));
     }
 
-    private static async Task<IPEndPoint[]> FindSilosAsync(
-        IGrainFactory grains,
-        CancellationToken cancellationToken
-    )
+    private static async Task<IPEndPoint[]> FindSilosAsync(IGrainFactory grains, CancellationToken cancellationToken)
     {
         try
         {

@@ -119,8 +119,14 @@ internal sealed record Expire(SessionId Session, ulong RenewalCounter) : Command
 /// cluster is configured.
 /// <paramref name="Silos"/> empty: spread by the ring; else one copy on each of them.
 /// </summary>
-internal sealed record Allocate(SessionId Session, UInt128 Key, long Size, byte Copies, SegmentFlags Flags, SiloSet Silos)
-    : Command
+internal sealed record Allocate(
+    SessionId Session,
+    UInt128 Key,
+    long Size,
+    byte Copies,
+    SegmentFlags Flags,
+    SiloSet Silos
+) : Command
 {
     /// <inheritdoc/>
     public override SessionId Speaker => Session;

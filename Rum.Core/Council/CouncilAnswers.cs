@@ -42,8 +42,13 @@ internal sealed record DropsAnswer(
 
 /// <summary>Answers <see cref="SiloHeartbeat"/>.</summary>
 /// <param name="LastDrop">Sequence of the newest drop that waits for this silo, 0 for none.</param>
-internal sealed record SiloHeartbeatAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, ulong LastDrop)
-    : CouncilAnswer(Error, Message, Decree, ViewDecree)
+internal sealed record SiloHeartbeatAnswer(
+    RumError Error,
+    string Message,
+    ulong Decree,
+    ulong ViewDecree,
+    ulong LastDrop
+) : CouncilAnswer(Error, Message, Decree, ViewDecree)
 {
     /// <summary>The last decree that changed a snapshot, 0 for none.</summary>
     public ulong SnapshotsDecree { get; init; }
@@ -59,8 +64,13 @@ internal sealed record SiloHeartbeatAnswer(RumError Error, string Message, ulong
 }
 
 /// <summary>Answers <see cref="Describe"/>.</summary>
-internal sealed record StatusAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, ClusterStatus Status)
-    : CouncilAnswer(Error, Message, Decree, ViewDecree);
+internal sealed record StatusAnswer(
+    RumError Error,
+    string Message,
+    ulong Decree,
+    ulong ViewDecree,
+    ClusterStatus Status
+) : CouncilAnswer(Error, Message, Decree, ViewDecree);
 
 /// <summary>Answers <see cref="ListSegments"/>.</summary>
 internal sealed record SegmentsAnswer(

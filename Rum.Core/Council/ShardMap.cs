@@ -94,7 +94,13 @@ internal sealed class ShardMap
 /// <param name="Silo">The silo, 0 for none.</param>
 /// <param name="Incarnation">Its incarnation.</param>
 /// <param name="Member">Its index in <see cref="ClusterView.Members"/>, -1 for none.</param>
-internal readonly record struct ShardPlace(uint Epoch, ShardState State, SiloId Silo, Incarnation Incarnation, int Member)
+internal readonly record struct ShardPlace(
+    uint Epoch,
+    ShardState State,
+    SiloId Silo,
+    Incarnation Incarnation,
+    int Member
+)
 {
     internal int First { get; init; }
 

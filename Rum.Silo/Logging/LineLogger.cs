@@ -7,7 +7,8 @@ namespace Rum.Silo.Logging;
 /// <summary>
 /// Writes each message as one short line, or one JSON object, to a writer (stderr). Thread-safe; a line is never torn.
 /// </summary>
-internal sealed class LineLoggerProvider(TextWriter to, LogLevel minimum, bool json, TimeProvider clock) : ILoggerProvider
+internal sealed class LineLoggerProvider(TextWriter to, LogLevel minimum, bool json, TimeProvider clock)
+    : ILoggerProvider
 {
     private readonly Lock _gate = new();
 

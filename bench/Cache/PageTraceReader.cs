@@ -3,7 +3,7 @@ using Rum.Core.Cache;
 namespace Rum.Cache.Bench;
 
 /// <summary>Reads what <see cref="PageTraceWriter"/> noted.</summary>
-public static class PageTraceReader
+internal static class PageTraceReader
 {
     /// <summary>The uses in their order. Throws InvalidDataException where the file is something else.</summary>
     public static List<PageUse> Read(ReadOnlySpan<byte> file)

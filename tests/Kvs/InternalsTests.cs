@@ -25,7 +25,8 @@ public sealed partial class InternalsTests
         );
         Assert.Equal(
             ["Internals", "SessionState"],
-            Directory.GetFiles(Path.Combine(root, "apps/kvs"), "*.cs", SearchOption.AllDirectories)
+            Directory
+                .GetFiles(Path.Combine(root, "apps/kvs"), "*.cs", SearchOption.AllDirectories)
                 .Where(static file => ByName().IsMatch(File.ReadAllText(file)))
                 .Select(static file => Path.GetFileName(file).Split('.')[0])
                 .Distinct()

@@ -78,7 +78,11 @@ public class NativePrograms : IAsyncLifetime
     public string CompileSqlite()
     {
         Needs.Program("sqlite3");
-        string[] sources = Directory.GetFiles(Path.Combine(Root, "Rum.Client/Sqlite"), "*.c", SearchOption.AllDirectories);
+        string[] sources = Directory.GetFiles(
+            Path.Combine(Root, "Rum.Client/Sqlite"),
+            "*.c",
+            SearchOption.AllDirectories
+        );
         return BuiltFiles.Once("librum_sqlite.so", library =>
             Compile(library, false, ["-shared", "-fPIC", "-fvisibility=hidden", .. sources])
         );

@@ -14,7 +14,7 @@ public sealed unsafe class CommandTests
     // For tests that wait for a timeout: on a channel without any delay, the pager polls instead of sleeping.
     private const long LeastDelayNs = 1;
 
-    public static TheoryData<PagerMode> Modes => [PagerMode.Move, PagerMode.Copy];
+    public static TheoryDataRow[] Modes => [new(PagerMode.Move), new(PagerMode.Copy)];
 
     [Fact]
     public void Untouched_memory_of_a_fresh_segment_needs_no_round_trip_and_clean_zeros_are_never_written()
@@ -31,7 +31,7 @@ public sealed unsafe class CommandTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void Discarded_pages_read_as_zeros_here_and_at_the_silo(PagerMode mode)
+    internal void Discarded_pages_read_as_zeros_here_and_at_the_silo(PagerMode mode)
     {
         using PagerFixture rum = new(mode);
         SegmentHandle segment = rum.Segment(1024 * Page);
@@ -52,7 +52,7 @@ public sealed unsafe class CommandTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void Pinned_pages_stay_and_the_budget_is_kept(PagerMode mode)
+    internal void Pinned_pages_stay_and_the_budget_is_kept(PagerMode mode)
     {
         using PagerFixture rum = new(mode);
         nint at = rum.Map(2048 * Page);
@@ -80,7 +80,7 @@ public sealed unsafe class CommandTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void A_reader_sees_what_the_writer_flushed_and_cannot_store(PagerMode mode)
+    internal void A_reader_sees_what_the_writer_flushed_and_cannot_store(PagerMode mode)
     {
         using PagerFixture rum = new(mode);
         SegmentHandle segment = rum.Segment(512 * Page);
@@ -101,7 +101,7 @@ public sealed unsafe class CommandTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void System_calls_work_with_remote_pointers(PagerMode mode)
+    internal void System_calls_work_with_remote_pointers(PagerMode mode)
     {
         Needs.FaultsInSystemCalls();
         using PagerFixture rum = new(mode);
@@ -251,7 +251,7 @@ public sealed unsafe class CommandTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void A_lost_page_fails_at_once_by_name_also_in_a_pin_and_a_flush(PagerMode mode)
+    internal void A_lost_page_fails_at_once_by_name_also_in_a_pin_and_a_flush(PagerMode mode)
     {
         Needs.FaultsInSystemCalls();
         using PagerFixture rum = new(mode);
@@ -376,7 +376,9 @@ public sealed unsafe class CommandTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void Where_changed_pages_of_lost_shards_fill_the_cache_whoever_needs_room_is_told_so_in_time(PagerMode mode)
+    internal void Where_changed_pages_of_lost_shards_fill_the_cache_whoever_needs_room_is_told_so_in_time(
+        PagerMode mode
+    )
     {
         Needs.FaultsInSystemCalls();
         using PagerFixture rum = new(

@@ -13,11 +13,11 @@ public sealed unsafe class EngineTests
         CachePages = 4096;
     private const long Extent = Layout.ExtentSize;
 
-    public static TheoryData<PagerMode> Modes => [PagerMode.Move, PagerMode.Copy];
+    public static TheoryDataRow[] Modes => [new(PagerMode.Move), new(PagerMode.Copy)];
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void A_working_set_in_one_engine_gets_most_of_the_cache(PagerMode mode)
+    internal void A_working_set_in_one_engine_gets_most_of_the_cache(PagerMode mode)
     {
         using PagerFixture rum = Start(mode);
         nint at = rum.Map(Engines * Extent);
@@ -37,7 +37,7 @@ public sealed unsafe class EngineTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void All_engines_have_one_pin_budget_which_any_of_them_can_use(PagerMode mode)
+    internal void All_engines_have_one_pin_budget_which_any_of_them_can_use(PagerMode mode)
     {
         using PagerFixture rum = Start(mode);
         nint at = rum.Map(Engines * Extent);

@@ -11,11 +11,11 @@ public sealed class FreedElsewhereTests
 {
     private const int Page = Layout.PageSize;
 
-    public static TheoryData<PagerMode> Modes => [PagerMode.Move, PagerMode.Copy];
+    public static TheoryDataRow[] Modes => [new(PagerMode.Move), new(PagerMode.Copy)];
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void A_flush_of_what_the_silos_refuse_fails(PagerMode mode)
+    internal void A_flush_of_what_the_silos_refuse_fails(PagerMode mode)
     {
         using PagerFixture rum = new(mode);
         nint at = rum.Map(10 * Page),

@@ -19,12 +19,12 @@ public sealed unsafe class GivenAwayTests
     // Busy machines get through fewer rounds.
     private static readonly TimeSpan Enough = TimeSpan.FromSeconds(Soak.Or(5, 40));
 
-    public static TheoryData<PagerMode> Modes => [PagerMode.Move, PagerMode.Copy];
+    public static TheoryDataRow[] Modes => [new(PagerMode.Move), new(PagerMode.Copy)];
 
     /// <summary>What was stored last, or zeros; and what was read once stays until the next store.</summary>
     [Theory]
     [MemberData(nameof(Modes))]
-    public void Pages_given_to_the_kernel_are_zeros_or_what_they_were_and_stay_that(PagerMode mode)
+    internal void Pages_given_to_the_kernel_are_zeros_or_what_they_were_and_stay_that(PagerMode mode)
     {
         PagerFixture rum = new(mode);
         nint at = rum.Map(Pages * (long)Page);
@@ -55,7 +55,7 @@ public sealed unsafe class GivenAwayTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void A_page_that_was_read_as_zeros_is_zeros_for_who_maps_it_next(PagerMode mode)
+    internal void A_page_that_was_read_as_zeros_is_zeros_for_who_maps_it_next(PagerMode mode)
     {
         using PagerFixture rum = new(mode);
         SegmentHandle segment = rum.Segment(Pages * (long)Page);

@@ -18,7 +18,7 @@ public sealed class LostUpdateTests
     [Theory]
     [InlineData(PagerMode.Move, 0, 0), InlineData(PagerMode.Move, 60, 0), InlineData(PagerMode.Copy, 60, 0)]
     [InlineData(PagerMode.Copy, 0, 1), InlineData(PagerMode.Move, 60, 4)]
-    public void No_update_is_lost(PagerMode mode, long delayUs, int workers)
+    internal void No_update_is_lost(PagerMode mode, long delayUs, int workers)
     {
         using LostUpdateStress stress = new(
             new StressOptions
@@ -48,7 +48,7 @@ public sealed class LostUpdateTests
     [Theory]
     [InlineData(PagerMode.Move)]
     [InlineData(PagerMode.Copy)]
-    public void No_update_is_lost_when_pages_land_in_lent_buffers(PagerMode mode)
+    internal void No_update_is_lost_when_pages_land_in_lent_buffers(PagerMode mode)
     {
         using LostUpdateStress stress = new(
             new StressOptions
@@ -79,7 +79,7 @@ public sealed class LostUpdateTests
     [InlineData(PagerMode.Move, 4, true)]
     [InlineData(PagerMode.Move, 16, false)]
     [Trait("kind", "long")]
-    public void No_update_is_lost_while_engines_start_and_share_the_cache(PagerMode mode, int engines, bool first)
+    internal void No_update_is_lost_while_engines_start_and_share_the_cache(PagerMode mode, int engines, bool first)
     {
         using LostUpdateStress stress = new(
             new StressOptions
@@ -104,7 +104,7 @@ public sealed class LostUpdateTests
     [Theory]
     [InlineData(PagerDefect.AbsentAtMoveOut)]
     [InlineData(PagerDefect.ShortHash)]
-    public void A_broken_evictor_is_caught(PagerDefect defect)
+    internal void A_broken_evictor_is_caught(PagerDefect defect)
     {
         using LostUpdateStress stress = new(
             new StressOptions

@@ -8,11 +8,11 @@ public sealed class PagingTests
 {
     private const int Page = Layout.PageSize;
 
-    public static TheoryData<PagerMode> Modes => [PagerMode.Move, PagerMode.Copy];
+    public static TheoryDataRow[] Modes => [new(PagerMode.Move), new(PagerMode.Copy)];
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void A_program_works_on_four_times_its_cache(PagerMode mode)
+    internal void A_program_works_on_four_times_its_cache(PagerMode mode)
     {
         using PagerFixture rum = new(mode);
         const int pages = 1024;
@@ -39,7 +39,7 @@ public sealed class PagingTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void A_page_read_first_and_written_later_keeps_the_write(PagerMode mode)
+    internal void A_page_read_first_and_written_later_keeps_the_write(PagerMode mode)
     {
         using PagerFixture rum = new(mode);
         SegmentHandle segment = rum.Segment(8 << 20);

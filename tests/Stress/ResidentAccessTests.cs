@@ -14,11 +14,11 @@ public sealed unsafe class ResidentAccessTests
     private const int Page = Layout.PageSize;
     private static readonly TimeSpan Bound = TimeSpan.FromMilliseconds(PagerFixture.PatienceMs);
 
-    public static TheoryData<PagerMode> Modes => [PagerMode.Move, PagerMode.Copy];
+    public static TheoryDataRow[] Modes => [new(PagerMode.Move), new(PagerMode.Copy)];
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void A_pinned_page_stays_resident_while_everything_else_goes(PagerMode mode)
+    internal void A_pinned_page_stays_resident_while_everything_else_goes(PagerMode mode)
     {
         using PagerFixture rum = new(mode);
         const int pages = 1024;
@@ -89,7 +89,7 @@ public sealed unsafe class ResidentAccessTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void Copies_beside_eviction_lose_nothing(PagerMode mode)
+    internal void Copies_beside_eviction_lose_nothing(PagerMode mode)
     {
         using PagerFixture rum = new(mode, cacheBytes: 256 << 10);
         const int pages = 256;

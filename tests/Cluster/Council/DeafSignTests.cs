@@ -13,7 +13,7 @@ public sealed class DeafSignTests
     [InlineData(MemberState.Up, new[] { 0, 0, 0 }, "yyy")] // 5ae6d45e
     [InlineData(MemberState.Silent, new[] { 0, 0 }, "yy")]
     [InlineData(MemberState.Silent, new[] { 5, 5, 6 }, "--y")]
-    public void Only_a_silo_that_receives_or_cannot_tell_is_heard(MemberState state, int[] received, string counted)
+    internal void Only_a_silo_that_receives_or_cannot_tell_is_heard(MemberState state, int[] received, string counted)
     {
         var signs = new SiloSigns(new object(), 16);
         var member = new Member(new SiloId(2), "b", new Incarnation(7), "", "", "", "", default!, "", 0, Council: false)

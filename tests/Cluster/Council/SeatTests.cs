@@ -36,19 +36,19 @@ public abstract class SeatTests : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    protected static CommandRequest Opening(int number) =>
+    private protected static CommandRequest Opening(int number) =>
         new(default, new OpenSession((UInt128)number, "", "test", 0));
 
-    protected SessionId Open(Place place, int number)
+    private protected SessionId Open(Place place, int number)
     {
         var answer = Assert.IsType<CommandAnswer>(Ask(place, Opening(number)));
         return Assert.IsType<SessionResult>(answer.Result).Session;
     }
 
-    protected ClusterReport Report(Place place) =>
+    private protected ClusterReport Report(Place place) =>
         ReportMapper.Report(Assert.IsType<StatusAnswer>(Ask(place, new Describe())).Status);
 
-    protected CouncilAnswer Ask(Place place, CouncilRequest request)
+    private protected CouncilAnswer Ask(Place place, CouncilRequest request)
     {
         CouncilAnswer? answer = null;
         Assert.True(place.Seat.TryAsk(request, it => answer = it));
@@ -57,7 +57,7 @@ public abstract class SeatTests : IDisposable
     }
 
     /// <summary>Has whoever leads decide, and asks again as its clients do.</summary>
-    protected Result Decide(Command command)
+    private protected Result Decide(Command command)
     {
         for (long end = _nowNs + (20 * Second); ; Pass(Step))
         {
@@ -105,7 +105,7 @@ public abstract class SeatTests : IDisposable
         return place;
     }
 
-    protected SiloId Offer(Place council, Place place)
+    private protected SiloId Offer(Place council, Place place)
     {
         var silo = new Member(
             default,
@@ -168,9 +168,9 @@ public abstract class SeatTests : IDisposable
 
         public Disk Disk { get; } = new();
 
-        public CouncilLeader Seat { get; private set; } = null!;
+        internal CouncilLeader Seat { get; private set; } = null!;
 
-        public List<PaxosMessage> Sent { get; } = [];
+        internal List<PaxosMessage> Sent { get; } = [];
 
         public HashSet<string> SentTo { get; } = [];
 

@@ -85,7 +85,7 @@ public sealed class WritePauseTests
     [Theory]
     [InlineData(true, MemberState.Left)]
     [InlineData(false, MemberState.Silent)]
-    public void Recovery_waits_for_a_stopped_silo_only_if_it_may_have_newer_pages(bool saved, MemberState expected)
+    internal void Recovery_waits_for_a_stopped_silo_only_if_it_may_have_newer_pages(bool saved, MemberState expected)
     {
         Snapshot(1);
         Stop(1);

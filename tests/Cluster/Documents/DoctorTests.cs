@@ -17,7 +17,13 @@ public sealed class DoctorTests
     [InlineData("6.12.1", 0xffffUL, null, CheckState.Good, "without a copy")]
     [InlineData("6.12.1", 0xfffeUL, null, CheckState.Bad, "lacks UFFD_FEATURE_PAGEFAULT_FLAG_WP")]
     [InlineData("6.12.1", 0xffffUL, "close_range", CheckState.Bad, "lacks close_range")]
-    public void AKernelIsJudgedByItsFeatures(string release, ulong features, string? call, CheckState state, string end)
+    internal void AKernelIsJudgedByItsFeatures(
+        string release,
+        ulong features,
+        string? call,
+        CheckState state,
+        string end
+    )
     {
         using var machine = new TemporaryDirectory();
         Write(machine, "proc/sys/kernel/osrelease", release);
@@ -52,7 +58,7 @@ public sealed class DoctorTests
     [InlineData(Errno.EPERM, "dev/userfaultfd", CheckState.Note, "not permitted", "setfacl")]
     [InlineData(Errno.ENOSYS, "proc/sys/vm/unprivileged_userfaultfd", CheckState.Note, "not permitted", "sysctl")]
     [InlineData(Errno.ENOSYS, "dev/null", CheckState.Bad, "CONFIG_USERFAULTFD", "kernel")]
-    public void EvenRootMayLackUserfaultfd(int error, string file, CheckState state, string text, string fix)
+    internal void EvenRootMayLackUserfaultfd(int error, string file, CheckState state, string text, string fix)
     {
         using var machine = new TemporaryDirectory();
         Write(machine, file, "0");
@@ -105,7 +111,7 @@ public sealed class DoctorTests
         CheckState.Note,
         "clocksource=tsc"
     )]
-    public void WhatIsWrongHasItsCommand(string file, string content, string point, CheckState state, string fix)
+    internal void WhatIsWrongHasItsCommand(string file, string content, string point, CheckState state, string fix)
     {
         using var machine = new TemporaryDirectory();
         foreach (

@@ -35,7 +35,9 @@ public sealed class BadDiskTests
         using var directory = new TemporaryDirectory();
         using var file = new BadReader(Make(directory, out int start), start + (BlockBytes * Extents), 1);
 
-        var error = await Assert.ThrowsAsync<SnapshotFileException>(() => UnindexedFile.LocateAsync(file, 9, start, default));
+        var error = await Assert.ThrowsAsync<SnapshotFileException>(() =>
+            UnindexedFile.LocateAsync(file, 9, start, default)
+        );
 
         Assert.Contains(file.Name, error.Message);
     }

@@ -159,7 +159,7 @@ public sealed class RestorerTests
     [Theory]
     [InlineData(Replacing.WhenWhole)]
     [InlineData(Replacing.First)]
-    public async Task Where_there_is_no_room_for_both_the_old_can_be_freed_first(Replacing replacing)
+    internal async Task Where_there_is_no_room_for_both_the_old_can_be_freed_first(Replacing replacing)
     {
         const long Most = 10L * Layout.ExtentSize;
         SegmentId old = MakeOld(Most);

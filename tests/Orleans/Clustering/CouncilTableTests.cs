@@ -17,7 +17,7 @@ public sealed class CouncilTableTests(CouncilTableTests.Council council)
 
         public async ValueTask InitializeAsync() => await _cluster.StartAllAsync();
 
-        public ICouncil Connect()
+        internal ICouncil Connect()
         {
             RemoteCouncil connection = _cluster.Council();
             _connections.Add(connection);

@@ -18,7 +18,7 @@ public sealed class DeathVerdictTests
     [InlineData(MemberState.Silent, 1200, -3, Here, true, false)]
     [InlineData(MemberState.Silent, 6000, -3, Here, true, false)]
     [InlineData(MemberState.Left, 6000, -3, Here, true, false)]
-    public void An_applications_silo_is_spared_where_a_dedicated_one_is_not(
+    internal void An_applications_silo_is_spared_where_a_dedicated_one_is_not(
         MemberState state,
         long silentMs,
         int processStartsAfterSeconds,

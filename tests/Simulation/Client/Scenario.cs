@@ -2,9 +2,9 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.Pager.Paging;
 using Rum.Simulation.Pages;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Client;
 

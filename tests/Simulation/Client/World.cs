@@ -1,6 +1,6 @@
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.Simulation.Pages;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Client;
 

@@ -1,6 +1,6 @@
 using Rum.Core.Council;
-using Rum.Tests.Simulated;
 using Rum.Simulation.Client;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Cluster;
 

@@ -1,7 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Tests.Simulated;
 using Rum.Simulation.Client;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Cluster;
 

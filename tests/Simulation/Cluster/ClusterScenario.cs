@@ -2,11 +2,11 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.Pager.Paging;
 using Rum.Silo.Storage;
 using Rum.Simulation.Client;
 using Rum.Simulation.Paxos;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Cluster;
 

@@ -1,8 +1,8 @@
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.Simulation.Client;
 using Rum.Simulation.Pages;
 using Rum.Simulation.Recovery;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Cluster;
 

@@ -3,9 +3,9 @@ using Rum.Core.Council;
 using Rum.Core.Council.Codec;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.Simulation.Client;
 using Rum.Simulation.Pages;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Cluster;
 

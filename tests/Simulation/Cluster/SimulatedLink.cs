@@ -1,8 +1,8 @@
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.Silo.Council;
 using Rum.Simulation.Client;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Cluster;
 

@@ -1,11 +1,11 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Snapshots;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Server;
 using Rum.Silo.Snapshots;
 using Rum.Silo.Snapshots.Files;
 using Rum.Simulation.Client;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Cluster;
 
@@ -110,7 +110,10 @@ internal sealed unsafe class SnapshotChecks(
         {
             for (long extent = 0; extent < Math.Min(Layout.ExtentsFor(segment.Size), ring); extent++)
             {
-                if (SegmentLayout.ShardOf(segment.FirstShard, segment.Flags, extent, ring) is var shard && !covered.Contains(shard))
+                if (
+                    SegmentLayout.ShardOf(segment.FirstShard, segment.Flags, extent, ring) is var shard
+                    && !covered.Contains(shard)
+                )
                     throw World.Wrong($"snapshot {snapshot.Name} is complete, and has nothing of {shard}");
             }
         }

@@ -1,9 +1,9 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Memory;
 using Rum.FastPath.Server;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Congestion;
 

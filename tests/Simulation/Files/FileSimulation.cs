@@ -2,12 +2,12 @@ using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Server;
 using Rum.Pager.Files;
 using Rum.Simulation.Client;
 using Rum.Simulation.Pages;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Files;
 

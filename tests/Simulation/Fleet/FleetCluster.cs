@@ -1,12 +1,12 @@
 using Rum.Core.Council;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.Silo.Reporting;
 using Rum.Silo.Storage;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;
 using Rum.Simulation.Paxos;
 using Rum.Simulation.Recovery;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Fleet;
 

@@ -1,10 +1,10 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Server;
 using Rum.Pager.Jobs;
 using Rum.Pager.Paging;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Jobs;
 

@@ -1,11 +1,11 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.Silo.Storage;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;
 using Rum.Simulation.Paxos;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Recovery;
 

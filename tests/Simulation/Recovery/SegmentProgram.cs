@@ -2,11 +2,11 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.Silo.Control;
 using Rum.Silo.Council;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Recovery;
 

@@ -1,10 +1,10 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Memory;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Recovery;
 

@@ -1,9 +1,9 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
-using Rum.Tests.Simulated;
 using Rum.Simulation.Client;
 using Rum.Simulation.Pages;
+using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Replicas;
 

@@ -27,7 +27,7 @@ public sealed class SessionSimulationTests
     [InlineData(SeatDefect.TrustsGrains, true, "live")]
     [InlineData(SeatDefect.ForgetsLeases, true, "live")]
     [InlineData(SeatDefect.None, false, "dead")]
-    public void A_planted_defect_is_caught(SeatDefect defect, bool hasFallback, string victim) =>
+    internal void A_planted_defect_is_caught(SeatDefect defect, bool hasFallback, string victim) =>
         Assert.Contains(
             Enumerable.Range(1, 200).SelectMany(seed => new SessionWorld(seed, defect, hasFallback).Run()),
             wrong => wrong.StartsWith(victim, StringComparison.Ordinal)

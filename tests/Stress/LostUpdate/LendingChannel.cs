@@ -9,7 +9,7 @@ namespace Rum.LostUpdate;
 /// some in memory of its own (as those joined from fragments do), and it keeps some buffers for long, so that they come
 /// back in another order. Owned by one thread.
 /// </summary>
-public sealed unsafe class LendingChannel(FloorChannel floor, int buffers, int seed = 1) : IPageChannel
+internal sealed unsafe class LendingChannel(FloorChannel floor, int buffers, int seed = 1) : IPageChannel
 {
     private readonly List<nint> _lent = [];
     private readonly Random _random = new(seed);

@@ -5,7 +5,7 @@ using Rum.Pager;
 namespace Rum.LostUpdate;
 
 // What the threads do.
-public sealed unsafe partial class LostUpdateStress
+internal sealed unsafe partial class LostUpdateStress
 {
     /// <summary>Half of the touches go to few pages, some run front to back, the rest anywhere.</summary>
     private int Choose(Random random, ref int run)

@@ -14,7 +14,7 @@ namespace Rum.LostUpdate;
 /// Writers, readers, flushes, prefetches, discards, pins, direct I/O and a collecting runtime on many times the
 /// cache. Each writer owns words in every page and remembers what it stored last: whatever it reads back must be that.
 /// </summary>
-public sealed partial class LostUpdateStress : IDisposable
+internal sealed partial class LostUpdateStress : IDisposable
 {
     private const int Page = Layout.PageSize;
     private const int GroupPages = 4096;

@@ -4,7 +4,7 @@ using Rum.Pager.Paging;
 namespace Rum.LostUpdate;
 
 /// <summary>Settings of the stress.</summary>
-public sealed record StressOptions
+internal sealed record StressOptions
 {
     /// <summary>How long.</summary>
     public double Seconds { get; init; } = 30;

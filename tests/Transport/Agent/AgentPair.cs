@@ -54,5 +54,5 @@ internal sealed unsafe class AgentPair : DriverPair
 
 public sealed class SealedAgentConformance : DriverConformance
 {
-    protected override DriverPair Create() => new SealedPair(new AgentPair(), aside: false);
+    private protected override DriverPair Create() => new SealedPair(new AgentPair(), aside: false);
 }

@@ -168,5 +168,5 @@ internal sealed class MultiplexedPair : DriverPair
 
 public sealed class SealedMultiplexedConformance : DriverConformance
 {
-    protected override DriverPair Create() => new SealedPair(new MultiplexedPair(), aside: false);
+    private protected override DriverPair Create() => new SealedPair(new MultiplexedPair(), aside: false);
 }

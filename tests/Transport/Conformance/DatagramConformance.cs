@@ -7,7 +7,7 @@ namespace Rum.Transport.Tests.Conformance;
 public abstract unsafe class DatagramConformance : DriverConformance
 {
     /// <summary>Puts <paramref name="length"/> bytes in front of the server that are no frame.</summary>
-    protected abstract void InjectGarbage(DriverPair pair, int length);
+    private protected abstract void InjectGarbage(DriverPair pair, int length);
 
     [Theory]
     [InlineData(0)]

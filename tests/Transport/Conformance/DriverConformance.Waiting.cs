@@ -8,7 +8,7 @@ public abstract unsafe partial class DriverConformance
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
 
-    protected delegate void FrameAction(in RxFrame frame);
+    private protected delegate void FrameAction(in RxFrame frame);
 
     [Fact]
     public void Back_pressure_takes_fewer_and_ends_once_the_receiver_drains()
@@ -175,7 +175,7 @@ public abstract unsafe partial class DriverConformance
         });
     }
 
-    protected static void SendAll(DriverPair pair, IDriver driver, ReadOnlySpan<TxFrame> frames)
+    private protected static void SendAll(DriverPair pair, IDriver driver, ReadOnlySpan<TxFrame> frames)
     {
         long start = Stopwatch.GetTimestamp();
         while (frames.Length > 0)
@@ -188,7 +188,7 @@ public abstract unsafe partial class DriverConformance
         }
     }
 
-    protected static void Drain(DriverPair pair, IDriver driver, int count, FrameAction action)
+    private protected static void Drain(DriverPair pair, IDriver driver, int count, FrameAction action)
     {
         var rx = new RxFrame[16];
         int received = 0;
@@ -204,7 +204,7 @@ public abstract unsafe partial class DriverConformance
         Assert.Equal(count, received);
     }
 
-    protected static void Until(string transition, DriverPair pair, Func<bool> reached)
+    private protected static void Until(string transition, DriverPair pair, Func<bool> reached)
     {
         long start = Stopwatch.GetTimestamp();
         while (true)

@@ -11,7 +11,7 @@ public abstract unsafe partial class DriverConformance
     /// <summary>Whether this kind of driver is meant to have no descriptor to wait on.</summary>
     protected virtual bool IsPolled => false;
 
-    protected abstract DriverPair Create();
+    private protected abstract DriverPair Create();
 
     [Theory]
     [InlineData(48, 29)]

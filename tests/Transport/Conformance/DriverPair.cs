@@ -3,7 +3,7 @@ using Rum.FastPath.Drivers;
 namespace Rum.Transport.Tests.Conformance;
 
 /// <summary>Two connected drivers, and what a test must know to treat all kinds alike.</summary>
-public abstract class DriverPair : IDisposable
+internal abstract class DriverPair : IDisposable
 {
     /// <summary>The end that speaks first.</summary>
     public abstract IDriver Client { get; }

@@ -154,7 +154,7 @@ public sealed unsafe class InterleavingTests
     [InlineData(DirectDefect.TrustsEntries)]
     [InlineData(DirectDefect.TrustsRecords)]
     [InlineData(DirectDefect.TrustsViews)]
-    public void A_reader_that_leaves_out_a_look_is_caught(DirectDefect defect)
+    internal void A_reader_that_leaves_out_a_look_is_caught(DirectDefect defect)
     {
         List<string> wrong = [];
         _ = Try(defect, wrong);

@@ -15,7 +15,7 @@ public abstract class DpdkConformanceBase : DatagramConformance
 {
     protected virtual int WireMtu => 9000;
 
-    protected override void InjectGarbage(DriverPair pair, int length)
+    private protected override void InjectGarbage(DriverPair pair, int length)
     {
         var both = (DpdkPair)(pair is SealedPair keyed ? keyed.Plain : pair);
         Assert.SkipWhen(length > WireMtu, $"A wire with MTU {WireMtu} cannot carry {length} bytes.");
@@ -26,7 +26,7 @@ public abstract class DpdkConformanceBase : DatagramConformance
 [Collection("dpdk")]
 public sealed class DpdkVhostConformance : DpdkConformanceBase
 {
-    protected override DriverPair Create() => DpdkPair.Vhost();
+    private protected override DriverPair Create() => DpdkPair.Vhost();
 }
 
 [Collection("dpdk")]
@@ -34,13 +34,13 @@ public sealed class DpdkVhostBusyConformance : DpdkConformanceBase
 {
     protected override bool IsPolled => true;
 
-    protected override DriverPair Create() => DpdkPair.Vhost("--wait busy --copy");
+    private protected override DriverPair Create() => DpdkPair.Vhost("--wait busy --copy");
 }
 
 [Collection("dpdk")]
 public sealed class DpdkVhostQueuesConformance : DpdkConformanceBase
 {
-    protected override DriverPair Create()
+    private protected override DriverPair Create()
     {
         DpdkPair pair = DpdkPair.Vhost("--queues 2", queues: 2);
         Assert.Equal((2, 2), (pair.ClientDriver.Port.Queues, pair.ServerDriver.Port.Queues));
@@ -51,7 +51,7 @@ public sealed class DpdkVhostQueuesConformance : DpdkConformanceBase
 [Collection("dpdk")]
 public sealed class DpdkPacketSocketConformance : DpdkConformanceBase
 {
-    protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.PacketSocket, 9000);
+    private protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.PacketSocket, 9000);
 }
 
 [Collection("dpdk")]
@@ -59,13 +59,13 @@ public sealed class DpdkPacketSocketPlainConformance : DpdkConformanceBase
 {
     protected override int WireMtu => 1500;
 
-    protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.PacketSocket, WireMtu);
+    private protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.PacketSocket, WireMtu);
 }
 
 [Collection("dpdk")]
 public sealed class DpdkUdpEncapsulationConformance : DriverConformance
 {
-    protected override DriverPair Create() =>
+    private protected override DriverPair Create() =>
         DpdkPair.Kernel(DpdkPair.PacketSocket, 9000, "--ip 10.77.0.1/24", "--ip 10.77.0.2/24");
 }
 
@@ -74,17 +74,18 @@ public sealed class DpdkXdpConformance : DpdkConformanceBase
 {
     protected override int WireMtu => 3000;
 
-    protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.Xdp, WireMtu);
+    private protected override DriverPair Create() => DpdkPair.Kernel(DpdkPair.Xdp, WireMtu);
 }
 
 [Collection("dpdk")]
 public sealed class SealedDpdkVhostConformance : DpdkConformanceBase
 {
-    protected override DriverPair Create() => new SealedPair(DpdkPair.Vhost(), aside: true);
+    private protected override DriverPair Create() => new SealedPair(DpdkPair.Vhost(), aside: true);
 }
 
 [Collection("dpdk")]
 public sealed class SealedDpdkPacketSocketConformance : DpdkConformanceBase
 {
-    protected override DriverPair Create() => new SealedPair(DpdkPair.Kernel(DpdkPair.PacketSocket, 9000), aside: true);
+    private protected override DriverPair Create() =>
+        new SealedPair(DpdkPair.Kernel(DpdkPair.PacketSocket, 9000), aside: true);
 }

@@ -1,6 +1,6 @@
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
+using Rum.Tests.Simulated;
 
 namespace Rum.Transport.Tests.Keys;
 

@@ -1,7 +1,7 @@
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
+using Rum.Tests.Simulated;
 
 namespace Rum.Transport.Tests.Keys;
 
@@ -69,7 +69,7 @@ public sealed unsafe class FloodGateTests : IDisposable
     [InlineData("foreign", SealFault.Flood, 0)]
     [InlineData("forged", SealFault.WrongKey, 0)]
     [InlineData("replayed", SealFault.Replayed, 1)]
-    public void A_flood_of_handshakes_costs_no_key_agreement_and_delays_no_program(
+    internal void A_flood_of_handshakes_costs_no_key_agreement_and_delays_no_program(
         string kind,
         SealFault refused,
         int agreements

@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
+using Rum.Tests.Simulated;
 
 namespace Rum.Transport.Tests.Keys;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using Rum.Core;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Memory;
+using Rum.Tests.Simulated;
 using Rum.Transport.Tests.Conformance;
 using Rum.Transport.Tests.Simulated;
 using Rum.Transport.Tests.Udp;

@@ -1,6 +1,6 @@
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
+using Rum.Tests.Simulated;
 
 namespace Rum.Transport.Tests.Keys;
 

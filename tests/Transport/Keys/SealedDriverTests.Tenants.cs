@@ -1,8 +1,8 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
+using Rum.Tests.Simulated;
 
 namespace Rum.Transport.Tests.Keys;
 

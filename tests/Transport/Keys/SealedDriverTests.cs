@@ -1,8 +1,8 @@
 using Rum.Core;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
+using Rum.Tests.Simulated;
 using Rum.Transport.Tests.Conformance;
 
 namespace Rum.Transport.Tests.Keys;
@@ -214,7 +214,7 @@ public sealed unsafe partial class SealedDriverTests : IDisposable
     [Theory]
     [InlineData(SealDefect.None, 1)]
     [InlineData(SealDefect.TakesReplays, 3)]
-    public void A_frame_that_comes_again_is_taken_once(SealDefect defect, int taken)
+    internal void A_frame_that_comes_again_is_taken_once(SealDefect defect, int taken)
     {
         SealedDriver silo = defect == SealDefect.None ? _silo : Silo(SealRule.Require, defect),
             program = Program(TestKeys.Tenant);
@@ -439,7 +439,7 @@ public sealed unsafe partial class SealedDriverTests : IDisposable
     [Theory]
     [InlineData(SealDefect.None, 200)]
     [InlineData(SealDefect.RepeatsNumbers, 4)]
-    public void No_number_is_used_twice(SealDefect defect, int numbers)
+    internal void No_number_is_used_twice(SealDefect defect, int numbers)
     {
         var watch = new NumberWatch(_network.CreateEndpoint());
         var program = new SealedDriver(

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Net;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
+using Rum.Tests.Simulated;
 using Rum.Transport.Tests.Conformance;
 using Rum.Transport.Tests.Simulated;
 using Rum.Transport.Tests.Udp;
@@ -63,36 +63,36 @@ internal sealed class SealedPair : DriverPair
 
 public sealed class SealedUdpConformance : DatagramConformance
 {
-    protected override DriverPair Create() => new SealedPair(new UdpPair(IPAddress.Loopback), aside: true);
+    private protected override DriverPair Create() => new SealedPair(new UdpPair(IPAddress.Loopback), aside: true);
 
-    protected override void InjectGarbage(DriverPair pair, int length) =>
+    private protected override void InjectGarbage(DriverPair pair, int length) =>
         ((UdpPair)((SealedPair)pair).Plain).Inject(length);
 }
 
 public sealed class AegisUdpConformance : DatagramConformance
 {
-    protected override DriverPair Create() =>
+    private protected override DriverPair Create() =>
         new SealedPair(new UdpPair(IPAddress.Loopback), aside: true, KeyFeatures.Aegis);
 
-    protected override void InjectGarbage(DriverPair pair, int length) =>
+    private protected override void InjectGarbage(DriverPair pair, int length) =>
         ((UdpPair)((SealedPair)pair).Plain).Inject(length);
 }
 
 public sealed class AegisX2UdpConformance : DatagramConformance
 {
-    protected override DriverPair Create() =>
+    private protected override DriverPair Create() =>
         new SealedPair(new UdpPair(IPAddress.Loopback), aside: true, Cipher.UpTo(2));
 
-    protected override void InjectGarbage(DriverPair pair, int length) =>
+    private protected override void InjectGarbage(DriverPair pair, int length) =>
         ((UdpPair)((SealedPair)pair).Plain).Inject(length);
 }
 
 public sealed class WidestAegisUdpConformance : DatagramConformance
 {
-    protected override DriverPair Create() =>
+    private protected override DriverPair Create() =>
         new SealedPair(new UdpPair(IPAddress.Loopback), aside: true, Cipher.UpTo(4));
 
-    protected override void InjectGarbage(DriverPair pair, int length) =>
+    private protected override void InjectGarbage(DriverPair pair, int length) =>
         ((UdpPair)((SealedPair)pair).Plain).Inject(length);
 }
 
@@ -100,9 +100,9 @@ public sealed class SealedSimulatedConformance : DatagramConformance
 {
     protected override bool IsPolled => true;
 
-    protected override DriverPair Create() =>
+    private protected override DriverPair Create() =>
         new SealedPair(new SimulatedPair(new SimulatedNetworkOptions { MaxPayload = 1344 }), aside: false);
 
-    protected override void InjectGarbage(DriverPair pair, int length) =>
+    private protected override void InjectGarbage(DriverPair pair, int length) =>
         ((SimulatedPair)((SealedPair)pair).Plain).Inject(length);
 }

@@ -78,10 +78,11 @@ internal sealed class SharedMemoryPair : DriverPair
 
 public sealed class SharedMemoryConformance : DriverConformance
 {
-    protected override DriverPair Create() => new SharedMemoryPair();
+    private protected override DriverPair Create() => new SharedMemoryPair();
 }
 
 public sealed class SharedMemoryTinyRingConformance : DriverConformance
 {
-    protected override DriverPair Create() => new SharedMemoryPair(new SharedMemoryOptions { RingEntries = 64 });
+    private protected override DriverPair Create() =>
+        new SharedMemoryPair(new SharedMemoryOptions { RingEntries = 64 });
 }

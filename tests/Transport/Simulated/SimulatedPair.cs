@@ -45,17 +45,17 @@ public sealed class SimulatedConformance : DatagramConformance
 {
     protected override bool IsPolled => true;
 
-    protected override DriverPair Create() => new SimulatedPair();
+    private protected override DriverPair Create() => new SimulatedPair();
 
-    protected override void InjectGarbage(DriverPair pair, int length) => ((SimulatedPair)pair).Inject(length);
+    private protected override void InjectGarbage(DriverPair pair, int length) => ((SimulatedPair)pair).Inject(length);
 }
 
 public sealed class SimulatedWithoutLandingConformance : DatagramConformance
 {
     protected override bool IsPolled => true;
 
-    protected override DriverPair Create() =>
+    private protected override DriverPair Create() =>
         new SimulatedPair(new SimulatedNetworkOptions { UsesLanding = false, MaxPayload = 1344 });
 
-    protected override void InjectGarbage(DriverPair pair, int length) => ((SimulatedPair)pair).Inject(length);
+    private protected override void InjectGarbage(DriverPair pair, int length) => ((SimulatedPair)pair).Inject(length);
 }

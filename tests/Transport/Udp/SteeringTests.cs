@@ -35,7 +35,7 @@ public sealed unsafe class SteeringTests
 
     [Theory]
     [InlineData(FrameType.Control), InlineData(FrameType.Sign), InlineData(FrameType.Keys)]
-    public void A_control_frame_overtakes_pages_that_overflow_the_socket(FrameType type)
+    internal void A_control_frame_overtakes_pages_that_overflow_the_socket(FrameType type)
     {
         var small = new UdpDriverOptions { ReceiveBufferBytes = 16 << 10 };
         using var silo = UdpDriver.Bind(new IPEndPoint(IPAddress.Loopback, 0), small);

@@ -1,8 +1,8 @@
 using Rum.Core;
 using Rum.FastPath.Client;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Memory;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.FastPath;
 

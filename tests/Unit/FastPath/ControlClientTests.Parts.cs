@@ -2,8 +2,8 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Council.Codec;
 using Rum.FastPath.Client;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.FastPath;
 

@@ -1,9 +1,9 @@
 using Rum.Core;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Server;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.FastPath;
 

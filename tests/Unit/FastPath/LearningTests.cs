@@ -1,6 +1,6 @@
 using Rum.Core;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Server;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.FastPath;
 

@@ -3,9 +3,9 @@ using Rum.Core.Council;
 using Rum.Core.Sessions;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Server;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.FastPath;
 

@@ -1,8 +1,8 @@
 using Rum.Core;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.FastPath;
 
@@ -16,7 +16,7 @@ public sealed unsafe class ReadLimitTests
     [InlineData(PageClient.ReadPagesMax + 1, FrameFlags.None, PageStatus.Malformed, 1)]
     [InlineData(Layout.PagesPerExtent, FrameFlags.None, PageStatus.Malformed, 1)]
     [InlineData(Layout.PagesPerExtent, FrameFlags.Copy, PageStatus.Malformed, 1)]
-    public void A_read_of_more_pages_than_programs_ask_for_is_refused(
+    internal void A_read_of_more_pages_than_programs_ask_for_is_refused(
         int count,
         FrameFlags flags,
         PageStatus expected,

@@ -1,11 +1,11 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Memory;
 using Rum.FastPath.Server;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.FastPath;
 

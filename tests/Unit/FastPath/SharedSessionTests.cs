@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Client;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Server;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.FastPath;
 

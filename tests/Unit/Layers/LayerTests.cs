@@ -18,7 +18,11 @@ public sealed class LayerTests
     {
         string[][] lines = LayerDrawing.Words(LayerDrawing.Block("internals/architecture.md", "projects"));
         int LineOf(string path) =>
-            lines.SelectMany(static line => line).Where(folder => path.StartsWith($"{folder}/")).MaxBy(static folder => folder.Length) is { } innermost
+            lines
+                .SelectMany(static line => line)
+                .Where(folder => path.StartsWith($"{folder}/"))
+                .MaxBy(static folder => folder.Length)
+                is { } innermost
                 ? Array.FindIndex(lines, line => line.Contains(innermost))
                 : -1;
         Assert.True(LineOf(project) >= 0, $"docs/internals/architecture.md does not draw {project}");
@@ -28,7 +32,10 @@ public sealed class LayerTests
     [Fact]
     public void At_most_200_types_are_public() =>
         Assert.InRange(
-            SourceRuleTests.Files("PublicAPI.*.txt").SelectMany(File.ReadLines).Count(static line => line is [not '#', ..] && !line.Contains("->")),
+            SourceRuleTests
+                .Files("PublicAPI.*.txt")
+                .SelectMany(File.ReadLines)
+                .Count(static line => line is [not '#', ..] && !line.Contains("->")),
             1,
             200
         );
@@ -37,7 +44,11 @@ public sealed class LayerTests
     public void The_product_has_five_folders() =>
         Assert.Equal(
             ["Rum.Client", "Rum.Core", "Rum.FastPath", "Rum.Grains", "Rum.Silo"],
-            s_projects.Select(static path => path.Split('/')[0]).Where(static it => it.StartsWith("Rum.")).Distinct().Order()
+            s_projects
+                .Select(static path => path.Split('/')[0])
+                .Where(static it => it.StartsWith("Rum."))
+                .Distinct()
+                .Order()
         );
 
     [Fact]

@@ -19,7 +19,11 @@ internal sealed partial class SourceRooms(LayerDrawing drawing)
     {
         foreach (string file in Directory.GetFiles(folder, "*.cs"))
             Add(file, File.ReadAllText(file));
-        foreach (string inner in Directory.GetDirectories(folder).Where(static it => Directory.GetFiles(it, "*.csproj") is []))
+        foreach (
+            string inner in Directory
+                .GetDirectories(folder)
+                .Where(static it => Directory.GetFiles(it, "*.csproj") is [])
+        )
             AddFolder(inner);
     }
 

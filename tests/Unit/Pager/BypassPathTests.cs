@@ -1,8 +1,8 @@
 using Rum.Core;
 using Rum.FastPath.Drivers;
-using Rum.Tests.Simulated;
 using Rum.FastPath.Frames;
 using Rum.Pager.Bypass;
+using Rum.Tests.Simulated;
 
 namespace Rum.Unit.Pager;
 

@@ -98,7 +98,7 @@ public sealed class FetchTests : IDisposable
     }
 
     [Theory, InlineData(PageStatus.Ok), InlineData(PageStatus.Zero)]
-    public void After_writes_were_given_up_no_replica_is_believed(PageStatus status)
+    internal void After_writes_were_given_up_no_replica_is_believed(PageStatus status)
     {
         _pager.Touch(5);
         _pager.Engine.Regions.Open[0].Gone = true;

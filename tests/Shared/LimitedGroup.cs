@@ -45,6 +45,18 @@ internal sealed class LimitedGroup : IDisposable
     /// <summary>Stops its processes, as a batch scheduler does, until the result is disposed.</summary>
     public IDisposable Suspend() => TestProcess.StallAll([.. File.ReadLines(Processes).Select(int.Parse)]);
 
+    /// <summary>Kills its processes. They are stopped first, so that none sees another exit.</summary>
+    public void Kill()
+    {
+        int[] processes = [.. File.ReadLines(Processes).Select(int.Parse)];
+        _ = TestProcess.StallAll(processes);
+        foreach (int id in processes)
+        {
+            using var process = System.Diagnostics.Process.GetProcessById(id);
+            process.Kill();
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -45,6 +45,34 @@ public sealed class PausedProgramTests : IDisposable
     }
 
     [Fact]
+    public async Task A_jobs_capacity_returns_when_its_whole_cgroup_is_killed()
+    {
+        Needs.FaultsInSystemCalls();
+        await _cluster.StartAllAsync();
+        using var directory = new TemporaryDirectory();
+        using var group = new LimitedGroup(64 << 20);
+        using NativeProgram job = NativeProgram.Start(
+            group.Launcher[0],
+            new() { ["RUM_MACHINES"] = _cluster.Machines },
+            [
+                .. group.Launcher[1..],
+                "env",
+                $"LD_PRELOAD={Path.Combine(AppContext.BaseDirectory, "librum-preload.so")}",
+                NativeProgram.CompileOwn("occupy", directory),
+                "96",
+                "0",
+            ]
+        );
+        await job.WaitForAsync("filled");
+        Assert.NotEqual(0, (await _cluster.StatusAsync()).ChargedBytes);
+
+        group.Kill();
+
+        await Eventually.Async(async () => (await _cluster.StatusAsync()).ChargedBytes == 0, "its memory is freed");
+        await _cluster.Silo(0).SaysAsync("its process had exited");
+    }
+
+    [Fact]
     public async Task A_takeover_fences_only_its_segment()
     {
         await _cluster.StartAllAsync();

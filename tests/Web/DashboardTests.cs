@@ -54,7 +54,7 @@ public sealed class DashboardTests
         await page.ClickAsync("#rum-sessions a");
         await browser.UntilAsync(
             "#content pre",
-            text => text.Contains("\"AnonymousMemory\": \"132 MiB\""),
+            text => text.Contains("\"AnonymousMemory\": \"128 MiB\""),
             "so is the session's"
         );
 

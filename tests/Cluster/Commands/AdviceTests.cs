@@ -89,7 +89,6 @@ public sealed class AdviceTests : IDisposable
         SiloReport silo = await LastAsync();
 
         await RunAsync(cluster, Advice.ListSessions);
-        await RunAsync(cluster, Advice.AwaitStop(silo.Name, silo.Id));
         (await cluster.RumAsync("silo", "resize", silo.Name, "0")).Succeeded();
         await RunAsync(cluster, Advice.LiftLimit(silo.Name, silo.Id));
         Assert.Equal(silo.CapacityBytes, (await LastAsync()).OfferedBytes);
@@ -97,6 +96,8 @@ public sealed class AdviceTests : IDisposable
         await Eventually.Async(async () => (await LastAsync()).Security == "require", "keys are required");
         await RunAsync(cluster, Advice.Status);
 
+        SiloReport empty = (await cluster.StatusAsync()).Silos.Single(it => it.Endpoint == $"{cluster.Address(1)}");
+        await RunAsync(cluster, Advice.AwaitStop(empty.Name, empty.Id));
         await Holder.RunAsync(cluster, $"create pinned 1 1 {cluster.Address(2)}");
         await RunAsync(cluster, Advice.DrainNow(silo.Name, silo.Id));
         await RunAsync(cluster, Advice.UndoDrain(silo.Name, silo.Id));

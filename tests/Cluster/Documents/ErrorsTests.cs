@@ -180,7 +180,7 @@ public sealed partial class ErrorsTests
     {
         using var directory = new TemporaryDirectory();
         string program = NativeProgram.CompileOwn("errors", directory);
-        using var cluster = new TestCluster(2, "--lease", "2s", "--lease-grace", "0s");
+        using var cluster = new TestCluster(2, "--lease", "2s");
         await cluster.StartAllAsync();
         var environment = new Dictionary<string, string>
         {
@@ -191,17 +191,15 @@ public sealed partial class ErrorsTests
         };
         using NativeProgram late = NativeProgram.Start(program, environment, "fence");
         await late.WaitForAsync("held");
-        // It sleeps through its lease, another takes its place, and nobody can tell it: its pages' silo must.
-        IDisposable asleep = late.Stall();
-        await cluster.Silo(0).WaitForErrorAsync("expired");
-        using NativeProgram other = NativeProgram.Start(program, environment, "take");
-        Assert.True(await other.EndAsync() == 0, other.Output);
-        using (cluster.Silo(0).Stall())
+        // It sleeps through its lease, and another takes its segment.
+        using (late.Stall())
         {
-            asleep.Dispose();
-            late.Say("go on");
-            Assert.True(await late.EndAsync() == 0, late.Output);
+            await cluster.Silo(0).WaitForErrorAsync("sent no heartbeat for its whole lease");
+            using NativeProgram other = NativeProgram.Start(program, environment, "take");
+            Assert.True(await other.EndAsync() == 0, other.Output);
         }
+        late.Say("go on");
+        Assert.True(await late.EndAsync() == 0, late.Output);
 
         using NativeProgram waits = NativeProgram.Start(program, environment, "page");
         await waits.WaitForAsync("held");

@@ -25,7 +25,7 @@ public sealed class SecurityPageTests
         {
             MatchCollection tests = Regex.Matches(row.Split('|')[3], @"`(\w+)`");
             Assert.NotEmpty(tests);
-            Assert.All(tests, test => Assert.Matches($@"public [\w ]+ {test.Groups[1].Value}\(", sources));
+            Assert.All(tests, test => Assert.Matches($@"(public|internal) [\w ]+ {test.Groups[1].Value}\(", sources));
         }
     }
 }

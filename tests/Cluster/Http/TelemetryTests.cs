@@ -21,7 +21,7 @@ public sealed class TelemetryTests : IDisposable
         await dashboard.MetricsAsync("rum-silo");
         await dashboard.SpanAsync("rum-silo", "rum.allocate");
         await dashboard.MetricsAsync("worker");
-        await dashboard.SpanAsync("worker", "rum.resize");
+        await dashboard.SpanAsync("worker", "rum.allocate");
         await dashboard.SpanAsync("worker", "rum.fault");
     }
 

@@ -125,7 +125,7 @@ public sealed partial class KeyTests
             "5"
         );
         Assert.True(limited == 0, quota);
-        using (NativeProgram other = Start(cluster, program, shop, "", "leave", "own", silo))
+        using (NativeProgram other = Start(cluster, leftovers, shop, "", "fill", "2"))
         {
             Assert.True(await other.ExitAsync() != 0, other.Output);
             Assert.Contains(

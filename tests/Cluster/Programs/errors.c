@@ -64,9 +64,9 @@ int main(int argc, char **argv)
         if (memory == NULL) { show(); return 1; }
         strcpy(memory, "first");
         if ((page ? rum_flush_cache() : rum_flush(memory, 4096)) != 0) { show(); return 1; }
+        if (!page) strcpy(memory, "late");
         printf("held\n");
         getchar();
-        if (!page) strcpy(memory, "late");
         if ((page ? rum_pin(memory, 4096) : rum_flush(memory, 4096)) == 0) return 1;
         show(); /* Timeout, Fenced */
         _exit(0);

@@ -80,10 +80,10 @@ public sealed class PublishChaosTests(ITestOutputHelper output)
                 await HealedAsync(cluster);
         }
 
-        // Programs that go on running keep nothing but their heaps and the last version.
+        // Programs that go on running keep nothing but the last version.
         ulong last = (await PublishAsync(writer, 2)).Version;
         await Task.WhenAll(readers.Select(it => ReachesAsync(it, last)));
-        await AwaitStatusAsync(cluster, "one version is left", static it => it is { Sessions: 9, Segments: 9 + 1 });
+        await AwaitStatusAsync(cluster, "one version is left", static it => it is { Sessions: 9, Segments: 1 });
         await cluster.AskAsync(ReportJson.Default.DoneReport, "segment", "delete", "prices");
         await Task.WhenAll(readers.Select(KillAsync));
         Assert.Equal(0, await writer.EndAsync());

@@ -131,7 +131,7 @@ public sealed class PublishTests : IDisposable
 
     [Fact]
     [Trait("plane", "static")]
-    public async Task A_dead_reader_gives_way_within_its_grace_period_when_its_version_takes_the_capacity()
+    public async Task A_paused_reader_keeps_its_version_and_a_killed_one_gives_way()
     {
         using var cluster = new TestCluster(1) { CouncilMemory = "32M" };
         using var programs = new VersionPrograms(cluster);
@@ -154,6 +154,8 @@ public sealed class PublishTests : IDisposable
             (row.Versions, row.SizeBytes, row.Bytes, row.SupersededBytes)
         );
         Assert.Equal(2, usage.Events.Count(static it => it.Text.Contains("published by")));
+        await reader.KillAsync();
+        await Eventually.Async(async () => (await cluster.StatusAsync()).Sessions == 1, "the reader's session ends");
         await PublishAsync(writer, 20);
     }
 

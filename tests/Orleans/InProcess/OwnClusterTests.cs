@@ -175,7 +175,6 @@ public sealed class OwnClusterTests
             Convert.ToBase64String("rum:secret"u8)
         );
         Assert.Contains("rum-dashboard.js\" data-log-stream=\"on\"", await http.GetStringAsync(""));
-        // The other segment is the heap of the client.
         string counters = "";
         await Eventually.Async(
             async () =>
@@ -192,7 +191,7 @@ public sealed class OwnClusterTests
                 return counters
                     == $"rum.bytes.granted={(await StatusAsync(host)).Members[0].Charged} "
                         + "rum.bytes.offered=268435456 rum.bytes.stored=4096 "
-                        + "rum.pages.read.per.second=0 rum.pages.written.per.second=0 rum.segments=2 "
+                        + "rum.pages.read.per.second=0 rum.pages.written.per.second=0 rum.segments=1 "
                         + "rum.segments.stored=1 rum.sessions=1 rum.silo.id=1 rum.transport.udp=1";
             },
             "the silo's counters show the segment",

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 
 namespace Rum.Grains.Tests.Processes;
 
-/// <summary>Who notices that a C program was killed.</summary>
+/// <summary>Who notices that a C program sends no heartbeats.</summary>
 public sealed class LifecycleTests : IDisposable
 {
     private const string Suspected = "sent no heartbeat for its whole lease",
@@ -16,7 +16,7 @@ public sealed class LifecycleTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task With_default_settings_the_grain_gets_the_heartbeats_and_marks_a_killed_program_unresponsive()
+    public async Task With_default_settings_the_grain_gets_the_heartbeats_and_marks_a_paused_program_unresponsive()
     {
         using var cluster = new TestCluster(2) { Seats = true };
         await cluster.StartAllAsync();
@@ -25,7 +25,7 @@ public sealed class LifecycleTests : IDisposable
             async () => await CounterAsync(cluster, 1, "rum.grains.session.heartbeat") >= 3,
             "heartbeats reach a grain that is not on the leader"
         );
-        await program.KillAsync();
+        _ = program.Stall();
 
         Assert.Equal("its grain", await ProposerAsync(cluster, Suspected));
         JsonNode usage = await UsageAsync(cluster, static it => $"{it["programs"]![0]!["state"]}" == "unresponsive");
@@ -40,7 +40,7 @@ public sealed class LifecycleTests : IDisposable
     [Theory]
     [InlineData(true, "its grain")]
     [InlineData(false, "the leader")]
-    public async Task With_a_short_grace_a_killed_program_loses_only_its_anonymous_memory(bool orleans, string proposer)
+    public async Task With_a_short_grace_a_paused_program_loses_only_its_anonymous_memory(bool orleans, string proposer)
     {
         using var cluster = new TestCluster(1, "--lease-grace", "2s");
         using var blocker = new TcpListener(cluster.Address(0));
@@ -53,7 +53,7 @@ public sealed class LifecycleTests : IDisposable
             it["programs"]![0]!["paging"] is not null
             && $"{it["programs"]![0]!["watched_by"]}" == (orleans ? "grain" : "leader")
         );
-        await program.KillAsync();
+        _ = program.Stall();
 
         Assert.Equal(proposer, await ProposerAsync(cluster, Suspected));
         Assert.Equal(proposer, await ProposerAsync(cluster, Expired));

@@ -22,8 +22,7 @@ public sealed class ProgramTests(ThreeSilos shared)
         // The C program: open session, the heap's own segment, make, close, open, close, open, free, open, free, close
         // session. The C# client: open session, the heap's own segment, open, close, make, close, close session.
         const string expected =
-            "segment.close=4 segment.create=2 segment.free=2 segment.open=4 "
-            + "session.allocate=2 session.close=2 session.open=2";
+            "segment.close=4 segment.create=2 segment.free=2 segment.open=4 " + "session.close=2 session.open=2";
         // A silo that doesn't answer for a seventh of a second, as in its first call it may, is passed over: then two
         // carry a request, which is decided once. Such a round says nothing and is done again.
         string calls = "";

@@ -91,10 +91,7 @@ public sealed class RegistrationTests(OrleansSilo silo)
                 .Where(c => c.Key is not ("session.heartbeat" or "session.expire") && c.Value != before[c.Key])
                 .Select(c => $"{c.Key}={c.Value - before[c.Key]}")
         );
-        Assert.Equal(
-            "segment.close=1 segment.create=1 segment.free=1 session.allocate=1 session.close=1 session.open=1",
-            calls
-        );
+        Assert.Equal("segment.close=1 segment.create=1 segment.free=1 session.close=1 session.open=1", calls);
     }
 
     private sealed class TakesClient(RumClient client) : IHostedService

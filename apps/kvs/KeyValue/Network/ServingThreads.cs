@@ -30,6 +30,9 @@ internal sealed unsafe class ServingThreads : IDisposable
     // Among the ids of connections.
     private const ulong HeldId = ulong.MaxValue;
 
+    // A commit costs as much as many commands, so it waits this long for those that have already arrived.
+    private static readonly TimeSpan GatherMax = TimeSpan.FromMilliseconds(1);
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30),
         EndMax = TimeSpan.FromSeconds(2);
 
@@ -167,23 +170,28 @@ internal sealed unsafe class ServingThreads : IDisposable
     private void Run(ServingThread me)
     {
         epoll_event* events = stackalloc epoll_event[EventsMax];
+        long gathersSince = 0;
         me.Begin();
         for (int turns = 0; !_ends; turns++)
         {
             ClientConnection? connection = null;
             if (turns >= TurnsMax || !_ready.TryDequeue(out connection))
             {
-                // All that was written since the last look shares a commit. Its beginning may wait, as a turn may.
-                _held.Release();
-                if (_held.NeedCommit)
-                {
-                    me.BeginTurn();
-                    _commits.Begin();
-                    if (!GoesOn(me))
-                        break;
-                }
-                connection = Find(events);
                 turns = 0;
+                _held.Release();
+                if (!TryGather(events, ref gathersSince, out connection))
+                {
+                    gathersSince = 0;
+                    if (_held.NeedCommit)
+                    {
+                        // Its beginning may wait, as a turn may.
+                        me.BeginTurn();
+                        _commits.Begin();
+                        if (!GoesOn(me))
+                            break;
+                    }
+                    connection = Find(events, waits: !HasReady);
+                }
             }
             if (connection is null)
                 continue;
@@ -201,6 +209,20 @@ internal sealed unsafe class ServingThreads : IDisposable
         me.Dispose();
     }
 
+    // Whether a commit that is needed waits, because there are more commands that can share it.
+    private bool TryGather(epoll_event* events, ref long since, out ClientConnection? connection)
+    {
+        connection = null;
+        if (!_held.NeedCommit)
+            return false;
+        if (since == 0)
+            since = Stopwatch.GetTimestamp();
+        else if (Stopwatch.GetElapsedTime(since) > GatherMax)
+            return false;
+        connection = Find(events, waits: false);
+        return connection is not null || HasReady;
+    }
+
     // Ends a turn. False: the thread isn't needed any more.
     private bool GoesOn(ServingThread me)
     {
@@ -214,11 +236,11 @@ internal sealed unsafe class ServingThreads : IDisposable
     private bool HasReady => !_ready.IsEmpty;
 
     // Learns of connections that have something, and returns one of them.
-    private ClientConnection? Find(epoll_event* events)
+    private ClientConnection? Find(epoll_event* events, bool waits)
     {
         ClientConnection? next = null;
         // Where others look, too, they get their part.
-        int count = Polling.epoll_wait(_epoll.Value, events, _wanted > 1 ? 2 : EventsMax, HasReady ? 0 : -1);
+        int count = Polling.epoll_wait(_epoll.Value, events, _wanted > 1 ? 2 : EventsMax, waits ? -1 : 0);
         for (int i = 0; i < count; i++)
         {
             if (events[i].data == HeldId)

@@ -99,9 +99,11 @@ public sealed class AdviceTests : IDisposable
         SiloReport empty = (await cluster.StatusAsync()).Silos.Single(it => it.Endpoint == $"{cluster.Address(1)}");
         await RunAsync(cluster, Advice.AwaitStop(empty.Name, empty.Id));
         await Holder.RunAsync(cluster, $"create pinned 1 1 {cluster.Address(2)}");
-        await RunAsync(cluster, Advice.DrainNow(silo.Name, silo.Id));
+        (await cluster.RumAsync("silo", "drain", silo.Name, "--no-wait")).Succeeded();
         await RunAsync(cluster, Advice.UndoDrain(silo.Name, silo.Id));
         Assert.Equal("up", (await LastAsync()).State);
+        await RunAsync(cluster, Advice.DrainNow(empty.Name, empty.Id));
+        Assert.Equal(0, await cluster.Silo(1).ExitAsync());
 
         await cluster.Silo(2).KillAsync();
         await FollowAsync(cluster, Advice.GiveUp(silo.Name, silo.Id));

@@ -201,7 +201,7 @@ public sealed class OwnClusterTests
             JsonSerializer.Deserialize<string>(
                 await http.GetStringAsync($"GrainState?grainType=Rum.Grains.Segments.SegmentGrain&grainId={id}")
             )!;
-        foreach (string id in (string[])["users", "2", SegmentKey.FromName("users").ToString()])
+        foreach (string id in (string[])["users", "1", SegmentKey.FromName("users").ToString()])
             Assert.Contains("\"SizeBytes\": 1048576", await StateAsync(id));
         Assert.Contains("rum segment list", await StateAsync("no such segment"));
     }

@@ -93,7 +93,7 @@ internal sealed unsafe class FrameKey : IDisposable
     /// <summary>
     /// Seals a frame: the header in its place, the payload from where it stands to <paramref name="to"/>.
     /// </summary>
-    public void Seal(FrameHeader* header, byte* payload, byte* to, Keystream? ahead, SealDefect defect)
+    public void Seal(FrameHeader* header, byte* payload, byte* to, SealDefect defect)
     {
         ulong number = ++Sent;
         if (defect == SealDefect.RepeatsNumbers)
@@ -103,24 +103,14 @@ internal sealed unsafe class FrameKey : IDisposable
         header->PacketNumber = number;
         byte* nonce = stackalloc byte[12];
         WriteNonce(nonce, number);
-        SealLibrary.rum_seal(
-            _memory,
-            nonce,
-            header,
-            Authentic,
-            payload,
-            to,
-            header->Length,
-            (byte*)&header->TagLow,
-            ahead is null ? null : ahead.Take(this, number, header->Length)
-        );
+        SealLibrary.rum_seal(_memory, nonce, header, Authentic, payload, to, header->Length, (byte*)&header->TagLow);
     }
 
     /// <summary>
     /// Opens a frame likewise; <paramref name="to"/> may be the payload itself. The frame is then as it was before it
     /// was sealed, but for number and tag.
     /// </summary>
-    public SealFault Open(FrameHeader* header, byte* payload, byte* to, Keystream? ahead, SealDefect defect)
+    public SealFault Open(FrameHeader* header, byte* payload, byte* to, SealDefect defect)
     {
         ulong number = header->PacketNumber;
         if (!_received.IsNew(number) && defect != SealDefect.TakesReplays)
@@ -136,8 +126,7 @@ internal sealed unsafe class FrameKey : IDisposable
                 payload,
                 to,
                 header->Length,
-                (byte*)&header->TagLow,
-                ahead is null ? null : ahead.Take(this, number, header->Length)
+                (byte*)&header->TagLow
             ) == 0
         )
             return SealFault.Broken;
@@ -146,19 +135,6 @@ internal sealed unsafe class FrameKey : IDisposable
         header->Flags &= ~(FrameFlags.Tagged | FrameFlags.Encrypted);
         ((PlainFrame*)header)->Checksum = 0;
         return SealFault.None;
-    }
-
-    /// <summary>Writes a page of keystream for a packet number. False: this processor has no use for it.</summary>
-    public bool TryWriteKeystream(bool sending, ulong number, byte* to)
-    {
-        byte* nonce = stackalloc byte[12];
-        WriteNonce(nonce, number);
-        return SealLibrary.rum_seal_keystream(
-                _memory + (sending ? 0 : SealLibrary.KeyBytes),
-                nonce,
-                to,
-                Layout.PageSize
-            ) != 0;
     }
 
     public void Dispose()

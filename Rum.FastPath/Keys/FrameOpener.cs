@@ -8,7 +8,6 @@ internal sealed unsafe class FrameOpener(
     DriverTraits traits,
     SealPolicy policy,
     KeyTable table,
-    Keystream? ahead,
     PageJoiner joiner,
     SealedDriverOptions options
 )
@@ -30,7 +29,7 @@ internal sealed unsafe class FrameOpener(
         if (table.FindKey(((EncryptedFrame*)header)->KeyId) is not { } key)
             return SealFault.UnknownKey;
         byte* to = joiner.Destination(frame);
-        SealFault fault = key.Open(header, frame.Payload, to, ahead, options.Defect);
+        SealFault fault = key.Open(header, frame.Payload, to, options.Defect);
         if (fault != SealFault.None)
             return fault;
         frame.Payload = to;

@@ -15,7 +15,6 @@ internal sealed unsafe class FrameSealer(
     SealPolicy policy,
     KeyTable table,
     HandshakeInitiator initiator,
-    Keystream? ahead,
     SealDefect defect
 ) : IFrameWriter, IDisposable
 {
@@ -89,7 +88,7 @@ internal sealed unsafe class FrameSealer(
         fixed (byte* start = copy)
         {
             Invariant.Check(copy.Length == FrameHeader.Size + ((FrameHeader*)start)->Length);
-            key.Seal((FrameHeader*)start, start + FrameHeader.Size, start + FrameHeader.Size, ahead, defect);
+            key.Seal((FrameHeader*)start, start + FrameHeader.Size, start + FrameHeader.Size, defect);
         }
         return copy;
     }
@@ -102,7 +101,7 @@ internal sealed unsafe class FrameSealer(
         FrameHeader header = *(FrameHeader*)frame.Header;
         if (_keys[index] is { } key)
         {
-            key.Seal(&header, frame.Payload, to + FrameHeader.Size, ahead, defect);
+            key.Seal(&header, frame.Payload, to + FrameHeader.Size, defect);
         }
         else
         {

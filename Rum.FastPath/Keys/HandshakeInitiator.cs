@@ -29,14 +29,14 @@ internal sealed class HandshakeInitiator(
     /// <summary>Handshakes that gave a key.</summary>
     public long Completed { get; private set; }
 
-    // Those that are no slower than AES-GCM on this processor.
+    // The responder chooses the widest that it supports too.
     private KeyFeatures Ciphers =>
         ciphers
         ?? SealLibrary.rum_seal_vector_bits() switch
         {
             128 => KeyFeatures.Aegis,
             256 => KeyFeatures.Aegis | KeyFeatures.AegisX2,
-            512 => KeyFeatures.AegisX2 | KeyFeatures.AegisX4,
+            512 => KeyFeatures.Aegis | KeyFeatures.AegisX2 | KeyFeatures.AegisX4,
             _ => KeyFeatures.None,
         };
 

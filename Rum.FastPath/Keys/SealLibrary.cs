@@ -40,10 +40,6 @@ internal static unsafe partial class SealLibrary
 
     [LibraryImport(Name)]
     [SuppressGCTransition]
-    public static partial int rum_seal_keystream(byte* key, byte* nonce, void* to, nuint bytes);
-
-    [LibraryImport(Name)]
-    [SuppressGCTransition]
     public static partial void rum_seal(
         byte* key,
         byte* nonce,
@@ -52,8 +48,7 @@ internal static unsafe partial class SealLibrary
         void* from,
         void* to,
         nuint bytes,
-        byte* tag,
-        byte* keystream = null
+        byte* tag
     );
 
     [LibraryImport(Name)]
@@ -66,8 +61,7 @@ internal static unsafe partial class SealLibrary
         void* from,
         void* to,
         nuint bytes,
-        byte* tag,
-        byte* keystream = null
+        byte* tag
     );
 
     [LibraryImport(Name)]

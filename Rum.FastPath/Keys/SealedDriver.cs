@@ -30,8 +30,6 @@ internal sealed unsafe class SealedDriver : IDriver
     private readonly HandshakeInitiator _initiator;
     private readonly HandshakeResponder? _responder;
     private readonly FloodGate? _gate;
-    private readonly Keystream? _sendAhead,
-        _receiveAhead;
     private RxFrame[]? _discarded;
     private DriverCounters _received;
     private SealFaultCounts _refused;
@@ -51,12 +49,9 @@ internal sealed unsafe class SealedDriver : IDriver
         _policy = _options.Policy ?? new SealPolicy(keys, _options.Rule);
         var random = new HandshakeRandom(keys, _options.Random);
         _initiator = new HandshakeInitiator(inner, _policy, _table, random, _options.Ciphers);
-        // Beside a system call nobody would notice the gain.
-        if (inner is IBufferedDriver && !inner.Traits.SendCostsSystemCall)
-            (_sendAhead, _receiveAhead) = (new Keystream(sending: true), new Keystream(sending: false));
-        _sealer = new FrameSealer(inner, _policy, _table, _initiator, _sendAhead, _options.Defect);
+        _sealer = new FrameSealer(inner, _policy, _table, _initiator, _options.Defect);
         _pieces = inner.Traits.CarriesPieces ? new PieceJoiner(_table) : null;
-        _opener = new FrameOpener(inner.Traits, _policy, _table, _receiveAhead, _joiner, _options);
+        _opener = new FrameOpener(inner.Traits, _policy, _table, _joiner, _options);
         if (!_options.Answers)
             return;
         _responder = new HandshakeResponder(inner, _policy, _table, new HandshakeWorker(random, _options));
@@ -126,17 +121,7 @@ internal sealed unsafe class SealedDriver : IDriver
             : most;
 
     /// <inheritdoc/>
-    public int Send(ReadOnlySpan<TxFrame> frames)
-    {
-        int sent = _sealer.Send(frames, NowNs);
-        // The sender of a single frame is about to wait.
-        if (sent == 1)
-        {
-            _sendAhead?.Prepare();
-            _receiveAhead?.Prepare();
-        }
-        return sent;
-    }
+    public int Send(ReadOnlySpan<TxFrame> frames) => _sealer.Send(frames, NowNs);
 
     /// <summary>
     /// Seals a frame as it would go over this driver now, for a caller that sends it later and elsewhere; empty where
@@ -185,8 +170,6 @@ internal sealed unsafe class SealedDriver : IDriver
         _table.Dispose();
         _sealer.Dispose();
         _pieces?.Dispose();
-        _sendAhead?.Dispose();
-        _receiveAhead?.Dispose();
     }
 
     /// <summary>Begins to make a key with a peer before there is a frame for it.</summary>
@@ -230,8 +213,6 @@ internal sealed unsafe class SealedDriver : IDriver
         (_sweepNs, _sweptBy) = (nowNs + SweepNs, (_policy.Keys, _policy.Tenants));
         _table.Sweep(Inner, _policy, nowNs);
         _initiator.Sweep(nowNs);
-        _sendAhead?.Erase();
-        _receiveAhead?.Erase();
     }
 
     // Private connections do not count: they prove a key once, and prove the new one when the old one is retired.

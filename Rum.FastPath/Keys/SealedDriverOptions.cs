@@ -53,7 +53,7 @@ internal sealed record SealedDriverOptions
     /// <summary>Fills keys with random bytes; null: by the kernel.</summary>
     public RandomBytes? Random { get; init; }
 
-    /// <summary>What its handshakes offer instead of AES-GCM; null: what is faster on this processor.</summary>
+    /// <summary>What its handshakes offer instead of AES-GCM; null: all that this processor supports.</summary>
     internal KeyFeatures? Ciphers { get; init; }
 
     /// <summary>A planted defect for RUM's own tests. It has no effect in a release, and reads as None.</summary>

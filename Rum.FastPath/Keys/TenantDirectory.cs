@@ -15,7 +15,7 @@ internal sealed class TenantDirectory
     private TenantDirectory() { }
 
     /// <summary>
-    /// Below feature level 1: a tenant's number is the hash of its name, and its key has generation 0.
+    /// Without a council: a tenant's number is the hash of its name, and its key has generation 0.
     /// </summary>
     public static TenantDirectory ByHash { get; } = new();
 

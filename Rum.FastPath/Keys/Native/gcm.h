@@ -1,4 +1,4 @@
-/* What the implementations of AES-256-GCM for each vector width share, also with AEGIS-256. */
+/* What AES-256-GCM shares with AEGIS-256. */
 #ifndef RUM_NATIVE_GCM_H
 #define RUM_NATIVE_GCM_H
 
@@ -15,7 +15,6 @@ enum { ROUNDS = 14, BLOCK = 16, EIGHT = 8 * BLOCK, SIXTEEN = 16 * BLOCK, LINE = 
 struct rum_seal_key {
     __m128i round[ROUNDS + 1];
     __m128i power[RUM_SEAL_POWERS]; /* of the hash's key, the highest first */
-    uint64_t vector_bits; /* 128, 256 or 512: the widest AES instructions of this processor; 0 without AVX */
     uint64_t aegis_lanes; /* 0 for AES-GCM. AEGIS uses only the first two round keys, which are the secret itself */
 };
 
@@ -62,27 +61,12 @@ INLINE void prefetch_text(const uint8_t *from, size_t done, size_t bytes)
     for (size_t at = done == 0 ? 0 : done + AHEAD; at < end; at += LINE) __builtin_prefetch(from + at + LINE - 1);
 }
 
-/*
- * Encrypts or decrypts all whole groups of a text that has at least sixteen blocks, from counter `number` on,
- * and adds the ciphertext to `sum`. Returns how many bytes that was.
- */
-typedef size_t gcm_pass(const struct rum_seal_key *key, __m128i first, uint32_t number, __m128i *sum,
-                        const uint8_t *from, uint8_t *to, size_t bytes);
-
-/* The two halves of a pass, for whole groups only: the keystream, and all that needs the text. Returns the new sum. */
-typedef void gcm_keystream(const struct rum_seal_key *key, __m128i first, uint32_t number, uint8_t *to, size_t bytes);
-typedef __m128i gcm_apply(const struct rum_seal_key *key, const uint8_t *keystream, __m128i sum, const uint8_t *from,
-                          uint8_t *to, size_t bytes, int opens);
-
 /* Encrypts or decrypts, and returns the tag. */
 typedef __m128i aegis_pass(const __m128i key[2], __m128i nonce, const void *beside, size_t beside_bytes,
                            const void *from, void *to, size_t bytes, int opens);
 
 #pragma GCC visibility push(hidden)
 
-gcm_pass gcm_seal_128, gcm_open_128, gcm_seal_256, gcm_open_256, gcm_seal_512, gcm_open_512;
-gcm_keystream gcm_keystream_128, gcm_keystream_256, gcm_keystream_512;
-gcm_apply gcm_apply_128, gcm_apply_256, gcm_apply_512;
 aegis_pass aegis_run, aegis_x2_run, aegis_x4_run;
 
 #pragma GCC visibility pop

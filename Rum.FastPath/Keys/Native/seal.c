@@ -1,13 +1,11 @@
 /*
- * AES-256-GCM with the processor's own instructions: eight blocks at a time, or sixteen with wider vectors (gcm256.c,
- * gcm512.c), and one reduction for as many. Neither a branch nor an address depends on a secret. The hash is computed
- * as POLYVAL (RFC 8452, appendix A), whose bit order is the processor's.
+ * AES-256-GCM with the processor's own instructions, for handshakes and for processors without AVX: eight blocks at a
+ * time, and one reduction for as many. Neither a branch nor an address depends on a secret. The hash is computed as
+ * POLYVAL (RFC 8452, appendix A), whose bit order is the processor's.
  */
 #include "gcm.h"
 
 #include <string.h>
-
-#define WIDEST(key, name) ((key)->vector_bits == 512 ? name##_512 : (key)->vector_bits == 256 ? name##_256 : name##_128)
 
 int rum_seal_works(void)
 {
@@ -77,7 +75,6 @@ NARROW void rum_seal_prepare(struct rum_seal_key *key, const uint8_t secret[32])
         key->power[i] = power;
         power = multiply(power, first);
     }
-    key->vector_bits = rum_seal_vector_bits();
 }
 
 void rum_seal_use_aegis(struct rum_seal_key *key, unsigned lanes) { key->aegis_lanes = lanes; }
@@ -165,16 +162,8 @@ NARROW INLINE __m128i nonce_block(const uint8_t nonce[12])
     return _mm_slli_si128(_mm_cvtsi64_si128((long long)number), sizeof fixed) | _mm_cvtsi32_si128((int)fixed);
 }
 
-NARROW int rum_seal_keystream(const struct rum_seal_key *key, const uint8_t nonce[12], void *to, size_t bytes)
-{
-    if (key->aegis_lanes != 0 || key->vector_bits == 0 || bytes % SIXTEEN != 0) return 0;
-    WIDEST(key, gcm_keystream)(key, nonce_block(nonce), 2, to, bytes);
-    return 1;
-}
-
 NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside,
-                          size_t beside_bytes, const uint8_t *from, uint8_t *to, size_t bytes,
-                          const void *keystream, int opens)
+                          size_t beside_bytes, const uint8_t *from, uint8_t *to, size_t bytes, int opens)
 {
     if (key->aegis_lanes != 0) {
         aegis_pass *aegis = key->aegis_lanes == 4 ? aegis_x4_run : key->aegis_lanes == 2 ? aegis_x2_run : aegis_run;
@@ -184,28 +173,23 @@ NARROW INLINE __m128i run(const struct rum_seal_key *key, const uint8_t nonce[12
     __m128i lengths = _mm_set_epi64x((long long)beside_bytes * 8, (long long)bytes * 8);
     if (bytes == 0 && beside_bytes == HEADER) return _mm_xor_si128(reversed(hash_header(key, beside, lengths)), mask);
     __m128i sum = hash_all(key, _mm_setzero_si128(), beside, beside_bytes);
-    size_t done = 0;
-    if (keystream)
-        sum = WIDEST(key, gcm_apply)(key, keystream, sum, from, to, done = bytes, opens);
-    else if (key->vector_bits != 0 && bytes >= SIXTEEN)
-        done = (opens ? WIDEST(key, gcm_open) : WIDEST(key, gcm_seal))(key, first, 2, &sum, from, to, bytes);
-    sum = pass(key, first, 2 + (uint32_t)(done / BLOCK), sum, from + done, to + done, bytes - done, opens);
+    sum = pass(key, first, 2, sum, from, to, bytes, opens);
     sum = multiply(_mm_xor_si128(sum, lengths), key->power[RUM_SEAL_POWERS - 1]);
     return _mm_xor_si128(reversed(sum), mask);
 }
 
 NARROW void rum_seal(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside,
                      size_t beside_bytes, const void *from, void *to, size_t bytes,
-                     uint8_t tag[16], const void *keystream)
+                     uint8_t tag[16])
 {
-    _mm_storeu_si128((__m128i *)tag, run(key, nonce, beside, beside_bytes, from, to, bytes, keystream, 0));
+    _mm_storeu_si128((__m128i *)tag, run(key, nonce, beside, beside_bytes, from, to, bytes, 0));
 }
 
 NARROW int rum_seal_open(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside,
                          size_t beside_bytes, const void *from, void *to, size_t bytes,
-                         const uint8_t tag[16], const void *keystream)
+                         const uint8_t tag[16])
 {
-    __m128i wrong = _mm_xor_si128(run(key, nonce, beside, beside_bytes, from, to, bytes, keystream, 1), load(tag));
+    __m128i wrong = _mm_xor_si128(run(key, nonce, beside, beside_bytes, from, to, bytes, 1), load(tag));
     if (_mm_testz_si128(wrong, wrong)) return 1;
     /* Text that is not verified would reveal the state of AEGIS. */
     if (bytes > 0) memset(to, 0, bytes);

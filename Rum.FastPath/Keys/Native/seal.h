@@ -27,21 +27,15 @@ unsigned rum_seal_vector_bits(void);
  */
 void rum_seal_use_aegis(struct rum_seal_key *key, unsigned lanes);
 
-/*
- * Computes ahead of time the `keystream` for a call below with the same key, nonce and length; it is NULL otherwise.
- * 0: not for this length, or not on this processor.
- */
-int rum_seal_keystream(const struct rum_seal_key *key, const uint8_t nonce[12], void *to, size_t bytes);
-
 /* `to` may be `from`. A nonce must never come twice with one key. */
 void rum_seal(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside,
               size_t beside_bytes, const void *from, void *to, size_t bytes,
-              uint8_t tag[16], const void *keystream);
+              uint8_t tag[16]);
 
 /* 1: the tag is right. 0: it isn't, and `to` is filled with zeros. */
 int rum_seal_open(const struct rum_seal_key *key, const uint8_t nonce[12], const void *beside,
                   size_t beside_bytes, const void *from, void *to, size_t bytes,
-                  const uint8_t tag[16], const void *keystream);
+                  const uint8_t tag[16]);
 
 /* point NULL: the base point. 0: the result is all zeros, which says that the other side's point was none to use. */
 int rum_seal_agree(uint8_t shared[32], const uint8_t secret[32], const uint8_t point[32]);

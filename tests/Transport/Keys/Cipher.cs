@@ -4,33 +4,15 @@ using Rum.FastPath.Keys;
 
 namespace Rum.Transport.Tests.Keys;
 
-/// <summary>AES-256-GCM by one of the library's code paths, or the widest below it that this processor has.</summary>
+/// <summary>The library's AES-256-GCM or AEGIS-256.</summary>
 internal sealed unsafe class Cipher : IDisposable
 {
-    /// <summary>The code without AVX, and each width of vectors, also with the keystream computed ahead.</summary>
-    public static readonly (uint Bits, bool Ahead)[] Paths =
-    [
-        (0, false),
-        (128, false),
-        (128, true),
-        (256, false),
-        (256, true),
-        (512, false),
-        (512, true),
-    ];
-
-    // Where a prepared key says how wide the processor's vectors are (Native/gcm.h).
-    private const int VectorBitsAt = 496;
     private readonly byte* _key = KeyMemory.Rent();
-    private readonly bool _ahead;
 
-    public Cipher(byte[] secret, (uint Bits, bool Ahead) path)
+    public Cipher(byte[] secret)
     {
         fixed (byte* start = secret)
             SealLibrary.rum_seal_prepare(_key, start);
-        var bits = (ulong*)(_key + VectorBitsAt);
-        Assert.True(*bits is 0 or 128 or 256 or 512);
-        (*bits, _ahead) = (Math.Min(*bits, path.Bits), path.Ahead);
     }
 
     /// <summary>All kinds of AEGIS with at most so many lanes.</summary>
@@ -53,7 +35,7 @@ internal sealed unsafe class Cipher : IDisposable
     public static Cipher Aegis(byte[] secret, int lanes = 1)
     {
         RequireAegis(lanes);
-        var cipher = new Cipher(secret, (128, true));
+        var cipher = new Cipher(secret);
         SealLibrary.rum_seal_use_aegis(cipher._key, (uint)lanes);
         return cipher;
     }
@@ -67,10 +49,9 @@ internal sealed unsafe class Cipher : IDisposable
                 extra = beside,
                 from = text,
                 start = to,
-                sum = tag,
-                ahead = Keystream(nonce, text.Length)
+                sum = tag
         )
-            SealLibrary.rum_seal(_key, number, extra, (nuint)beside.Length, from, start, (nuint)to.Length, sum, ahead);
+            SealLibrary.rum_seal(_key, number, extra, (nuint)beside.Length, from, start, (nuint)to.Length, sum);
         return (to, tag);
     }
 
@@ -83,26 +64,13 @@ internal sealed unsafe class Cipher : IDisposable
             byte* number = nonce,
                 extra = beside,
                 start = text,
-                sum = tag,
-                ahead = Keystream(nonce, text.Length)
+                sum = tag
         )
-            if (SealLibrary.rum_seal_open(_key, number, extra, besideBytes, start, start, bytes, sum, ahead) != 0)
+            if (SealLibrary.rum_seal_open(_key, number, extra, besideBytes, start, start, bytes, sum) != 0)
                 return text;
         Assert.False(text.AsSpan().ContainsAnyExcept((byte)0), "Text that is not verified was released.");
         return null;
     }
 
     public void Dispose() => KeyMemory.Return(_key);
-
-    private byte[]? Keystream(byte[] nonce, int bytes)
-    {
-        if (!_ahead)
-            return null;
-        byte[] stream = new byte[bytes];
-        fixed (
-            byte* number = nonce,
-                to = stream
-        )
-            return SealLibrary.rum_seal_keystream(_key, number, to, (nuint)bytes) != 0 ? stream : null;
-    }
 }

@@ -54,7 +54,7 @@ public sealed unsafe class VectorTests
         // The last case has the first 60 bytes.
         if (beside.Length > 0)
             (plain, whole) = (plain[..60], whole[..60]);
-        using var cipher = new Cipher(secret, Cipher.Paths[^1]);
+        using var cipher = new Cipher(secret);
         (byte[] sealed_, byte[] sum) = cipher.Seal(number, Convert.FromHexString(beside), plain);
         Assert.Equal(
             (Convert.ToHexStringLower(whole), tag),
@@ -67,7 +67,6 @@ public sealed unsafe class VectorTests
     public void OpenSSL_seals_frames_of_every_length_alike()
     {
         var random = new Random(Fuzz.Seed(1));
-        // Steps end at each multiple of 256, for which alone a keystream is computed ahead.
         for (
             int length = 0;
             length <= 4096;
@@ -84,22 +83,19 @@ public sealed unsafe class VectorTests
                 random.NextBytes(drawn);
             using var theirs = new AesGcm(secret, 16);
             theirs.Encrypt(nonce, text, expected, tag, beside);
-            foreach ((uint, bool) path in Cipher.Paths)
+            using var ours = new Cipher(secret);
+            (byte[] sealed_, byte[] sum) = ours.Seal(nonce, beside, text);
+            Assert.True(
+                sealed_.AsSpan().SequenceEqual(expected) && sum.AsSpan().SequenceEqual(tag),
+                $"{length} bytes beside {beside.Length}"
+            );
+            Assert.Equal(text, ours.Open(nonce, beside, sealed_, sum));
+            foreach (byte[] part in new[] { nonce, beside, sealed_, sum }.Where(static part => part.Length > 0))
             {
-                using var ours = new Cipher(secret, path);
-                (byte[] sealed_, byte[] sum) = ours.Seal(nonce, beside, text);
-                Assert.True(
-                    sealed_.AsSpan().SequenceEqual(expected) && sum.AsSpan().SequenceEqual(tag),
-                    $"{length} bytes beside {beside.Length}, by {path}"
-                );
-                Assert.Equal(text, ours.Open(nonce, beside, sealed_, sum));
-                foreach (byte[] part in new[] { nonce, beside, sealed_, sum }.Where(static part => part.Length > 0))
-                {
-                    (int at, byte bit) = (random.Next(part.Length), (byte)(1 << random.Next(8)));
-                    part[at] ^= bit;
-                    Assert.Null(ours.Open(nonce, beside, sealed_, sum));
-                    part[at] ^= bit;
-                }
+                (int at, byte bit) = (random.Next(part.Length), (byte)(1 << random.Next(8)));
+                part[at] ^= bit;
+                Assert.Null(ours.Open(nonce, beside, sealed_, sum));
+                part[at] ^= bit;
             }
         }
     }

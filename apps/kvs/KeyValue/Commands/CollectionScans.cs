@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Hashing;
 using Rum.KeyValue.Access;
 using Rum.KeyValue.Dumps;
 using Rum.KeyValue.Protocol;
@@ -76,7 +77,7 @@ internal static class CollectionScans
         {
             Reply member = Reply.Take(ref rest),
                 value = width == 2 ? Reply.Take(ref rest) : member;
-            ulong hash = (Crc64.Add(1, member.Text) * 0x9E3779B97F4A7C15) >> 32;
+            ulong hash = XxHash3.HashToUInt64(member.Text) >> 32;
             if (
                 hash < from
                 || hash >= until

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 
 namespace Rum.KeyValue.Dumps;
 
@@ -23,7 +24,8 @@ internal static class DumpPayload
     public static bool IsIntact(ReadOnlySpan<byte> payload) =>
         payload.Length >= FooterBytes
         && BinaryPrimitives.ReadUInt16LittleEndian(payload[^FooterBytes..]) <= RdbReader.VersionMax
-        && BinaryPrimitives.ReadUInt64LittleEndian(payload[^8..]) == Crc64.Add(0, payload[..^8]);
+        && BinaryPrimitives.ReadUInt64LittleEndian(payload[^8..])
+            == Crc64.HashToUInt64(RdbChecksum.Parameters, payload[..^8]);
 
     /// <summary>The value of an intact payload. Throws <see cref="InvalidDataException"/>.</summary>
     public static StoredValue Read(byte[] payload)

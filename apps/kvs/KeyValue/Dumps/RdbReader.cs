@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.IO.Hashing;
 
 namespace Rum.KeyValue.Dumps;
 
@@ -9,6 +10,8 @@ namespace Rum.KeyValue.Dumps;
 /// </summary>
 internal sealed class RdbReader(Stream input)
 {
+    private readonly Crc64 _checksum = new(RdbChecksum.Parameters);
+
     /// <summary>That of Redis 7.4.</summary>
     public const int VersionMax = 12;
 
@@ -23,7 +26,7 @@ internal sealed class RdbReader(Stream input)
     public long Offset { get; private set; }
 
     /// <summary>Their checksum.</summary>
-    public ulong Checksum { get; private set; }
+    public ulong Checksum => _checksum.GetCurrentHashAsUInt64();
 
     public byte ReadByte() => ReadWord(1)[0];
 
@@ -119,7 +122,7 @@ internal sealed class RdbReader(Stream input)
     {
         input.ReadExactly(to);
         Offset += to.Length;
-        Checksum = Crc64.Add(Checksum, to);
+        _checksum.Append(to);
     }
 
     private byte[] ReadTextScore() =>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using Rum.KeyValue.Streams;
 
 namespace Rum.KeyValue.Dumps;
@@ -8,12 +9,12 @@ internal sealed class RdbWriter(Stream output)
 {
     public const int Version = 9;
 
-    private ulong _checksum;
+    private readonly Crc64 _checksum = new(RdbChecksum.Parameters);
 
     public void Write(params ReadOnlySpan<byte> bytes)
     {
         output.Write(bytes);
-        _checksum = Crc64.Add(_checksum, bytes);
+        _checksum.Append(bytes);
     }
 
     public void WriteInt64(long number)
@@ -67,5 +68,5 @@ internal sealed class RdbWriter(Stream output)
         }
     }
 
-    public void WriteChecksum() => WriteInt64((long)_checksum);
+    public void WriteChecksum() => WriteInt64((long)_checksum.GetCurrentHashAsUInt64());
 }

@@ -174,7 +174,7 @@ demo: install-packages ## Run a program on three local silos; DEMO_MIB=512 DEMO_
 	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum demo)
 
 demo-programs: all ## Time unmodified programs at half of their memory on RUM and (as root) on swap; PROGRAMS="graph sort"
-	$(if $(ONLY_LIST),@:,@eng/install.sh programs && $(OUT)/bin/rum bench --quick --variants local swap rum --charts artifacts/demo-programs --only $(patsubst %,'beside-swap.%.50',$(or $(PROGRAMS),*)))
+	$(if $(ONLY_LIST),@:,@eng/install.sh programs && $(OUT)/bin/rum-bench --quick --variants local swap rum --charts artifacts/demo-programs --only $(patsubst %,'beside-swap.%.50',$(or $(PROGRAMS),*)))
 
 demo-kvs: all ## Run rum-kvs with eight times more data than memory, and kill it; DEMO_KVS_MIB=512 DEMO_KVS_MEMORY=64M
 	$(if $(ONLY_LIST),@:,@eng/install.sh kvs && eng/demo-kvs.sh)
@@ -220,7 +220,7 @@ fuzz: dotnet ## Fuzz the decoders of packets, handshakes, commands, exports, job
 
 bench: all ## Measure the figures of docs/reference/benchmarks.md, except the comparison with swap, and rewrite its tables; REPEATS=3
 	@eng/install.sh bench
-	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum bench --page docs/reference/benchmarks.md --repeats $(or $(REPEATS),3))
+	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum-bench --page docs/reference/benchmarks.md --repeats $(or $(REPEATS),3))
 
 bench-cache: all ## Compare the cache policy with LRU, S3-FIFO and the optimum on real programs' traces
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/bench-cache.sh)

@@ -1,7 +1,7 @@
 using System.Text;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
-using Rum.Core.Council.Machine;
+using Rum.Core.Sessions;
 using Rum.Hosting;
 
 namespace Rum;
@@ -134,7 +134,7 @@ public sealed record RumClientOptions
             && (timeout < TimeSpan.FromMilliseconds(1) || timeout > TimeSpan.FromDays(1))
         )
             yield return $"FaultTimeout is {timeout}: it must be from a millisecond to a day, or infinite.";
-        if (Lease is { TotalMilliseconds: < SessionTable.LeaseMsMin or > SessionTable.LongLeaseMsMax })
+        if (Lease is { TotalMilliseconds: < LeaseLimits.MsMin or > LeaseLimits.MsMax })
             yield return $"Lease is {Lease}: it must be from 100 ms to 24 h.";
         if (Label is not null && !ProgramIdentity.IsValid(Label))
             yield return $"Label is invalid: it must have {ProgramIdentity.ExpectedLabel}.";

@@ -135,7 +135,6 @@ public sealed partial class RumSegment : IAsyncDisposable, ISessionHandle
     /// <exception cref="SegmentReadOnlyException">It is neither open for writing nor published.</exception>
     /// <exception cref="SegmentExistsException">There is a segment with that key.</exception>
     /// <exception cref="OutOfRemoteMemoryException">It exceeds the silos' capacity or the quota.</exception>
-    /// <exception cref="RumException">A silo is older than RUM 0.2.</exception>
     [OverloadResolutionPriority(1)]
     public ValueTask<RumSegment> CloneAsync(SegmentKey key = default, CancellationToken cancellationToken = default) =>
         CloneAsync(key, "", cancellationToken);

@@ -54,7 +54,7 @@ internal sealed class ClusterGrain(GrainCouncil council, GrainCallCounters count
         counters.Count(GrainCall.ClusterRenew);
         var counts = new List<ulong>(sessions.Length);
         GrainReply reply = default;
-        foreach (ulong[] chunk in sessions.Chunk(LeaseMark.BatchMax))
+        foreach (ulong[] chunk in sessions.Chunk(SessionClaim.BatchMax))
         {
             CouncilAnswer answer = await council.AskAsync(new RenewLeases([.. chunk.Select(s => new SessionId(s))]));
             reply = GrainCouncil.ReplyOf(answer);

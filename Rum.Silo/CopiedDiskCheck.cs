@@ -6,6 +6,7 @@ using Rum.FastPath.Keys;
 using Rum.FastPath.Linux;
 using Rum.Silo.Configuration;
 using Rum.Silo.Council;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Storage;
 
 namespace Rum.Silo;

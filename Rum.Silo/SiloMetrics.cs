@@ -281,12 +281,6 @@ internal sealed class SiloMetrics : IDisposable
         Counter("rum.council.decrees", "{decree}", "Log entries committed as leader", () => Counters().Decrees);
         Counter("rum.council.commands", "{command}", "Commands committed as leader", () => Counters().Commands);
         Counter("rum.council.queries", "{request}", "Queries answered as leader", () => Counters().Queries);
-        Counter(
-            "rum.council.doubts",
-            "{doubt}",
-            "Failure timeouts shortened because Orleans on a 0.1 silo suspected a silo",
-            () => Counters().Doubts
-        );
         Counter("rum.council.sessions.expired", "{session}", "Sessions whose lease expired", () =>
             Counters().SessionsExpired
         );

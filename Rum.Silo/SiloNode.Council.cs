@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
 using Rum.Core.Sessions;
 using Rum.FastPath.Linux;
 using Rum.Silo.Council;
+using Rum.Silo.Paxos;
 using Rum.Silo.Storage;
 
 namespace Rum.Silo;
@@ -32,7 +32,8 @@ public sealed partial class SiloNode
                         _settings.Self.ToString(),
                         new SiloAddresses(_settings.Silos, _settings.ResolveSilos)
                     ),
-                new SilenceOptions { SuspectNs = (long)_settings.Suspect.TotalNanoseconds }
+                new SilenceOptions { SuspectNs = (long)_settings.Suspect.TotalNanoseconds },
+                check: stored => RunningClusterCheck.RefuseOlderSilos(_settings, stored)
             )
             {
                 ExpiryGrace = _settings.Lease < GrainDelayMax ? _settings.Lease : GrainDelayMax,

@@ -110,8 +110,7 @@ public sealed partial class SiloNode : IAsyncDisposable
         _control = new ControlPlane(Plane, () => _council.KnownLeader, _log)
         {
             Usage = _usage,
-            Generation = () => _membership?.Map?.FrameGeneration ?? 0,
-            View = () => _membership?.Map?.View,
+            Map = () => _membership?.Map,
             Clock = new ClusterClock(TimeProvider.System, () => ClockPeers.Of(_membership)),
             Watchers = Watchers,
             Exits = _exits,

@@ -16,7 +16,7 @@
 // --laps measures for each line that comes, so that several programs can take turns.
 //
 // --memory local takes memory of this machine instead: what its own swap makes of it, in a control group with a limit
-// (rum bench sets it up).
+// (rum-bench sets it up).
 //
 // Usage: fault --pattern read|write|mixed|scan|store|blend|idle [--memory remote|local] [--mib 256] [--ops 200000]
 //              [--threads 1] [--cpu N] [--seed 1] [--peers PID,...] [--trace FILE] [--laps] [--small-pages]

@@ -100,7 +100,7 @@ int main(int argc, char **argv) {
     if (depth < 1 || depth > DEPTH_MAX || bytes == 0 || bytes > mib << 20) return 2;
     pin(cpu);
     if (rum_init(NULL) != 0) failed();
-    rum_dir *dir = rum_dir_open("rum bench", RUM_WRITE, 0, 5);
+    rum_dir *dir = rum_dir_open("rum-bench", RUM_WRITE, 0, 5);
     if (dir == NULL || (file = rum_file_open(dir, "file", 1)) == NULL) failed();
     sem_init(&idle, 0, 0);
     for (int i = 0; i < depth; i++) {

@@ -5,7 +5,7 @@
 
 enum { PAGE = 4096, WORDS = PAGE / sizeof(uint64_t) };
 
-static const char name[] = "rum bench saved";
+static const char name[] = "rum-bench saved";
 
 static int failed(void) {
     (void)fprintf(stderr, "saved: %s\n", rum_last_error());

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Records which pages real programs use into artifacts/traces, and replays that in bench/Cache.
-# usage: [SCALE=10] eng/bench-cache.sh; that scale is the one of rum bench --only programs, and takes long.
+# usage: [SCALE=10] eng/bench-cache.sh; that scale is the one of rum-bench --only programs, and takes long.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -32,7 +32,7 @@ redis() {
     unset 'pids[-1]'
 }
 
-# The first five are those of rum bench --only programs.
+# The first five are those of rum-bench --only programs.
 seq 0 $((150000 * scale - 1)) |
     awk -v keys=$((1000000 * scale + 3)) '{ print $1 * 7919 % keys, "line", $1 }' > "$directory/lines"
 record sqlite3 "$RUM" run --require --at-least 2K -- sqlite3 -cmd ".parameter set \$rows $((100000 * scale))" :memory: \

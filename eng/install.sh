@@ -9,7 +9,7 @@ set -euo pipefail
 # liblua5.1-0-dev, lua-cjson-dev, lua-bitop-dev: the scripts of rum-kvs, linked statically.
 PACKAGES=(gcc g++ libc6-dev zlib1g-dev libsodium-dev libssl-dev libsqlite3-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev make pkg-config ca-certificates libicu)
 
-# What rum bench compares RUM with; what checks the types of the web page's script, its browser, what the tests of Orleans' clustering start, and
+# What rum-bench compares RUM with; what checks the types of the web page's script, its browser, what the tests of Orleans' clustering start, and
 # DPDK with what makes its virtual wires.
 OPTIONAL=()
 for group in "$@"; do

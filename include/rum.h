@@ -151,7 +151,7 @@ void *rum_alloc_segment_on(size_t size, const HASH_TYPE *key, const Location *lo
  * every store made before the call; those that other threads make meanwhile may be included. The silos share the pages
  * until either segment is written, and either may be freed first. The clone has the source's size, copies and silos,
  * and needs as much capacity and quota (OutOfMemory). Its key exists only once it is complete. The call waits for
- * shards that are being re-replicated, and fails with Incompatible while any silo is older than RUM 0.2.
+ * shards that are being re-replicated.
  * A published version can be cloned although it is open read-only.
  */
 void *rum_clone(const void *source, const HASH_TYPE *key);

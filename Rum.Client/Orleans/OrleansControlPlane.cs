@@ -101,8 +101,8 @@ public sealed class OrleansControlPlane : IRumControlPlane
     {
         try
         {
-            ClusterMembers members = await new GrainCalls(grains, Patience)
-                .RetryAsync(
+            ClusterMembers members = await new GrainRetry(Patience)
+                .CallAsync(
                     () => grains.GetGrain<IClusterGrain>(0).MembersAsync(),
                     static reply => reply.Reply,
                     cancellationToken

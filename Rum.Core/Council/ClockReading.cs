@@ -1,22 +1,10 @@
-using Rum.Core.Wire;
-
 namespace Rum.Core.Council;
 
 /// <summary>A silo's clocks at one moment.</summary>
 /// <param name="WallMs">Its machine's Unix time.</param>
 /// <param name="ClusterMs">The cluster's Unix time as this silo keeps it; 0 until it has compared clocks.</param>
 /// <param name="UptimeMs">How long it has been running.</param>
-internal readonly record struct ClockReading(long WallMs, long ClusterMs, long UptimeMs)
-{
-    public static ClockReading Read(ref SpanReader from) => new(from.I64(), from.I64(), from.I64());
-
-    public void Write(ref SpanWriter to)
-    {
-        to.I64(WallMs);
-        to.I64(ClusterMs);
-        to.I64(UptimeMs);
-    }
-}
+internal readonly record struct ClockReading(long WallMs, long ClusterMs, long UptimeMs);
 
 /// <summary>Asks the receiving silo, whoever leads, for its clocks. Answered by <see cref="ClockAnswer"/>.</summary>
 internal sealed record GetClock : CouncilRequest;

@@ -50,8 +50,8 @@ internal sealed record ClusterStatus(
     /// <summary>Tenants that have a quota.</summary>
     public IReadOnlyList<TenantStatus> Tenants { get; init; } = [];
 
-    /// <summary>Added by the leader; null if the leader or the client runs 0.1.</summary>
-    internal ClusterDetails? Details { get; init; }
+    /// <summary>Added by the leader.</summary>
+    internal ClusterDetails Details { get; init; } = ClusterDetails.None;
 }
 
 /// <summary>A seat as the leader sees it.</summary>

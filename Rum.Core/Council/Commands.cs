@@ -5,7 +5,7 @@ namespace Rum.Core.Council;
 // arguments.
 
 /// <summary>A command for the council's state machine.</summary>
-internal abstract record Command
+internal closed record Command
 {
     /// <summary>
     /// The session that a command speaks for, 0 for those of silos and operators. Such a command must carry a
@@ -23,6 +23,13 @@ internal abstract record Command
 
     /// <summary>The key of the segment that the command creates or opens; zero if it takes no tag.</summary>
     internal virtual UInt128 TaggedKey => UInt128.Zero;
+}
+
+/// <summary>A command that is valid only within a session.</summary>
+internal closed record SessionCommand(SessionId Session) : Command
+{
+    /// <inheritdoc/>
+    public override SessionId Speaker => Session;
 }
 
 /// <summary>
@@ -126,48 +133,30 @@ internal sealed record Allocate(
     byte Copies,
     SegmentFlags Flags,
     SiloSet Silos
-) : Command
+) : SessionCommand(Session)
 {
-    /// <inheritdoc/>
-    public override SessionId Speaker => Session;
-
     internal override UInt128 TaggedKey => Key;
 }
 
 /// <summary>Opens a named segment.</summary>
-internal sealed record Open(SessionId Session, UInt128 Key, OpenMode Mode) : Command
+internal sealed record Open(SessionId Session, UInt128 Key, OpenMode Mode) : SessionCommand(Session)
 {
-    /// <inheritdoc/>
-    public override SessionId Speaker => Session;
-
     internal override UInt128 TaggedKey => Key;
 }
 
 /// <summary>Gives back a named segment's write token, or a reader's place.</summary>
-internal sealed record Close(SessionId Session, SegmentId Segment) : Command
-{
-    /// <inheritdoc/>
-    public override SessionId Speaker => Session;
-}
+internal sealed record Close(SessionId Session, SegmentId Segment) : SessionCommand(Session);
 
 /// <summary>Changes a segment's size; growth is charged, what is cut off is dropped.</summary>
-internal sealed record Resize(SessionId Session, SegmentId Segment, long Size) : Command
-{
-    /// <inheritdoc/>
-    public override SessionId Speaker => Session;
-}
+internal sealed record Resize(SessionId Session, SegmentId Segment, long Size) : SessionCommand(Session);
 
 /// <summary>Gives whole extents of an anonymous segment back to the silos, or charges them again.</summary>
 internal sealed record ChargeExtents(SessionId Session, SegmentId Segment, long FirstExtent, int Count, bool Charged)
-    : Command
-{
-    /// <inheritdoc/>
-    public override SessionId Speaker => Session;
-}
+    : SessionCommand(Session);
 
 /// <summary>
 /// Frees a segment by id (anonymous: its owner only) or, id 0, by key: anyone, session 0 (an operator) included, when
-/// no one else has it open (see <see cref="CouncilMachine.Objection"/>).
+/// no one else has it open.
 /// </summary>
 internal sealed record Free(SessionId Session, SegmentId Segment, UInt128 Key) : Command
 {

@@ -59,8 +59,7 @@ internal sealed record SiloHeartbeatAnswer(
     /// <summary>What silos do with who has no key.</summary>
     public SecurityRule Security { get; init; }
 
-    /// <summary>What 0.1 silos cannot decode; null if the silo or the leader runs 0.1.</summary>
-    internal SiloNews? News { get; init; }
+    internal SiloNews News { get; init; } = new(0, new SparseReservation(0, 0, IsContended: false));
 }
 
 /// <summary>Answers <see cref="Describe"/>.</summary>
@@ -140,8 +139,7 @@ internal readonly record struct Drop(
 }
 
 /// <summary>
-/// Answers <see cref="RenewLeases"/> and <see cref="JudgeLeases"/>, in their order: the renewal counter of each
-/// session, 0 for none.
+/// Answers <see cref="RenewLeases"/>, in its order: the renewal counter of each session, 0 for none.
 /// </summary>
 internal sealed record LeasesAnswer(
     RumError Error,

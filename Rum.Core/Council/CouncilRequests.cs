@@ -1,16 +1,7 @@
 namespace Rum.Core.Council;
 
-// What travels in Control frames: the requests. Encoded by CouncilCodec; CouncilMachine.Apply and CouncilMachine.Query
-// answer them.
-
 /// <summary>A request to the council.</summary>
-internal abstract record CouncilRequest
-{
-    /// <summary>
-    /// What to ask instead when a 0.1 silo cannot decode this request; null if there is no such form.
-    /// </summary>
-    internal virtual CouncilRequest? ReleasedForm => null;
-}
+internal abstract record CouncilRequest;
 
 /// <summary>
 /// A command to be decided; all other requests only read. <see cref="Expire"/> is the council's own and doesn't travel.
@@ -22,9 +13,6 @@ internal sealed record CommandRequest(RequestId Id, Command Command) : CouncilRe
     /// no further. Only on the Orleans plane.
     /// </summary>
     public bool Carried { get; init; }
-
-    internal override CouncilRequest? ReleasedForm =>
-        Command.Tag is null ? null : this with { Command = Command with { Tag = null } };
 }
 
 /// <summary>
@@ -69,30 +57,15 @@ internal readonly record struct ExtentId(SegmentId Segment, uint Extent);
 /// </summary>
 internal sealed record Heartbeat(SessionId Session) : CouncilRequest
 {
-    /// <summary>What the program reports about itself. Silos before 0.3 refuse a heartbeat that has it.</summary>
+    /// <summary>What the program reports about itself.</summary>
     internal ProgramStatus? Status { get; init; }
 }
 
 /// <summary>
-/// A silo renews the leases of sessions that it heard of, at most <see cref="LeaseMark.BatchMax"/>. Answered by
+/// A silo renews the leases of sessions that it heard of, at most <see cref="SessionClaim.BatchMax"/>. Answered by
 /// <see cref="LeasesAnswer"/>: each one's renewal counter, 0 for sessions that have ended.
 /// </summary>
 internal sealed record RenewLeases(IReadOnlyList<SessionId> Sessions) : CouncilRequest;
-
-/// <summary>
-/// Proposes the expiry of those sessions that were not renewed since the counter was seen and whose lease is over, at
-/// most
-/// <see cref="LeaseMark.BatchMax"/>. The council's own clock judges, so who has heard nothing for its own reasons ends
-/// nobody. Answered as <see cref="RenewLeases"/>.
-/// </summary>
-internal sealed record JudgeLeases(IReadOnlyList<LeaseMark> Marks) : CouncilRequest;
-
-/// <summary>A lease as somebody saw it.</summary>
-internal readonly record struct LeaseMark(SessionId Session, ulong Counter)
-{
-    /// <summary>So many fit into one request.</summary>
-    public const int BatchMax = 200;
-}
 
 /// <summary>
 /// A silo says that it lives and which view it serves. Answered by <see cref="SiloHeartbeatAnswer"/>; StaleView: that
@@ -100,38 +73,15 @@ internal readonly record struct LeaseMark(SessionId Session, ulong Counter)
 /// </summary>
 internal sealed record SiloHeartbeat(SiloId Silo, Incarnation Incarnation, ulong ViewDecree) : CouncilRequest
 {
-    /// <summary>
-    /// What the silo reports about itself; null from a 0.1 silo. The leader notes it before the join too.
-    /// </summary>
-    internal SiloFacts? Facts { get; init; }
-
-    internal override CouncilRequest? ReleasedForm => Facts is null ? null : this with { Facts = null };
+    /// <summary>What the silo reports about itself. The leader notes it before the join too.</summary>
+    internal SiloFacts Facts { get; init; } = SiloFacts.OfThisBuild;
 }
-
-/// <summary>
-/// Somebody with another way of looking doubts an incarnation of a silo: the leader listens to it more closely
-/// (<see cref="Sessions.SilenceTable.Probe"/>). A hint: it removes nobody by itself. Answered by a plain
-/// <see cref="CouncilAnswer"/>: None, or StaleView when that incarnation is not in the cluster.
-/// </summary>
-internal sealed record DoubtSilo(SiloId Silo, Incarnation Incarnation) : CouncilRequest;
 
 /// <summary>The cluster's status as data. Answered by <see cref="StatusAnswer"/>.</summary>
 internal sealed record Describe : CouncilRequest
 {
-    /// <summary>Whether the client can decode <see cref="ClusterStatus.Details"/>.</summary>
+    /// <summary>Whether the leader computes <see cref="ClusterStatus.Details"/>.</summary>
     internal bool WithDetails { get; init; } = true;
-
-    /// <summary>Asks as 0.2 does, which cannot decode <see cref="RecoveryStatus.SnapshotProblems"/>.</summary>
-    internal bool OmitsProblems { get; init; }
-
-    internal bool WithProblems => WithDetails && !OmitsProblems;
-
-    /// <summary>Asks as 0.3 does, which cannot decode <see cref="ClusterDetails.Offers"/>.</summary>
-    internal bool OmitsFleet { get; init; }
-
-    internal bool WithFleet => WithProblems && !OmitsFleet;
-
-    internal override CouncilRequest? ReleasedForm => WithDetails ? this with { WithDetails = false } : null;
 }
 
 /// <summary>Segments in the order of their ids, behind one of them. Answered by <see cref="SegmentsAnswer"/>.</summary>
@@ -140,11 +90,8 @@ internal sealed record ListSegments(SegmentId After, int Max) : CouncilRequest
     /// <summary>Asks for <see cref="SegmentInfo.Tag"/> and <see cref="SegmentInfo.Tenant"/> too.</summary>
     internal bool WithTags { get; init; }
 
-    /// <summary>Only those that this session owns or has open, if it is set. A leader before 0.4 lists all.</summary>
+    /// <summary>Only those that this session owns or has open, if it is set.</summary>
     internal SessionId Session { get; init; }
-
-    internal override CouncilRequest? ReleasedForm =>
-        WithTags || Session != default ? new ListSegments(After, Max) : null;
 }
 
 /// <summary>
@@ -155,8 +102,6 @@ internal sealed record ShowSegment(UInt128 Key, SegmentId Segment) : CouncilRequ
 {
     /// <summary>Asks for <see cref="SegmentInfo.Tag"/> and <see cref="SegmentInfo.Tenant"/> too.</summary>
     internal bool WithTags { get; init; }
-
-    internal override CouncilRequest? ReleasedForm => WithTags ? this with { WithTags = false } : null;
 }
 
 /// <summary>Sessions in the order of their ids, behind one of them. Answered by <see cref="SessionsAnswer"/>.</summary>

@@ -26,8 +26,9 @@ internal static class FeatureLevel
     /// <summary>The highest level that this build supports.</summary>
     public const int Supported = V05;
 
-    /// <summary>The version of every silo that does not report one.</summary>
-    public const string ReleasedVersion = "0.1.0";
+    /// <summary>What to do about a silo or a program of an earlier release.</summary>
+    public const string UpgradeStep =
+        "RUM 0.5 runs only with silos and programs of 0.4.0 or later; see \"Upgrading from an earlier release\" in CHANGELOG.md";
 
     /// <summary>The product version of this build, without the commit.</summary>
     public static string ProductVersion { get; } =

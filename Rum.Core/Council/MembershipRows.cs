@@ -21,7 +21,7 @@ internal sealed record MembershipRow(string Key, ulong Tag, string Gateway, long
 }
 
 /// <summary>A change of the membership table. Only silos may propose one.</summary>
-internal abstract record MembershipCommand : Command
+internal closed record MembershipCommand : Command
 {
     internal override int RequiredLevel => FeatureLevel.V02;
 }

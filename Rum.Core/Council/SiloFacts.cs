@@ -42,9 +42,6 @@ internal sealed record SiloFacts(string Version, int Level)
 
     /// <summary>A silo of this build.</summary>
     public static SiloFacts OfThisBuild { get; } = new(FeatureLevel.ProductVersion, FeatureLevel.Supported);
-
-    /// <summary>A silo whose heartbeats report nothing.</summary>
-    public static SiloFacts OfRelease { get; } = new(FeatureLevel.ReleasedVersion, FeatureLevel.Released);
 }
 
 /// <summary>Asks the receiving silo, whoever leads, about itself. Answered by <see cref="SiloFactsAnswer"/>.</summary>
@@ -54,29 +51,30 @@ internal sealed record GetSiloFacts : CouncilRequest;
 internal sealed record SiloFactsAnswer(RumError Error, string Message, ulong Decree, ulong ViewDecree, SiloFacts Facts)
     : CouncilAnswer(Error, Message, Decree, ViewDecree);
 
-/// <summary>The part of the answer to a silo's heartbeat that 0.1 silos cannot decode.</summary>
+/// <summary>The settings that a silo follows.</summary>
 /// <param name="TenantsDecree">See <see cref="TenantsAnswer.ChangedIn"/>.</param>
-/// <param name="Reservation">The silo's reservation for sparse pages; null below feature level 1.</param>
-internal sealed record SiloNews(ulong TenantsDecree, SparseReservation? Reservation)
+/// <param name="Reservation">The silo's reservation for sparse pages.</param>
+internal sealed record SiloNews(ulong TenantsDecree, SparseReservation Reservation)
 {
     /// <summary>The control plane that the cluster has recorded, if any.</summary>
     public PlaneChoice? Plane { get; init; }
+
+    public SiloOffer Offer { get; init; } = SiloOffer.Full;
 }
 
 /// <summary>What the council has reserved for a silo's sparse pages.</summary>
 /// <param name="Bytes">How much.</param>
 /// <param name="Sequence">Of the <see cref="ReserveSparse"/> that set it.</param>
 /// <param name="IsContended">Whether the silo should give back what it does not use.</param>
-internal sealed record SparseReservation(long Bytes, ulong Sequence, bool IsContended)
-{
-    /// <summary>The offer that it is a part of; null below feature level 3.</summary>
-    public SiloOffer? Offer { get; init; }
-}
+internal sealed record SparseReservation(long Bytes, ulong Sequence, bool IsContended);
 
-/// <summary>The part of the cluster's status that 0.1 clients cannot decode.</summary>
+/// <summary>The part of the cluster's status that the leader adds.</summary>
 /// <param name="Level">The cluster's <see cref="FeatureLevel"/>.</param>
 internal sealed record ClusterDetails(int Level)
 {
+    /// <summary>Without <see cref="Describe.WithDetails"/>.</summary>
+    public static ClusterDetails None { get; } = new(FeatureLevel.Released);
+
     /// <summary>What the silos have reported to this leader.</summary>
     public IReadOnlyDictionary<SiloId, SiloFacts> Silos { get; init; } = new Dictionary<SiloId, SiloFacts>();
 
@@ -91,11 +89,11 @@ internal sealed record ClusterDetails(int Level)
     /// </summary>
     public RecoveryStatus? Recovery { get; init; }
 
-    /// <summary>Slow silos and their delays in milliseconds. Sent only with <see cref="Offers"/>.</summary>
+    /// <summary>Slow silos and their delays in milliseconds.</summary>
     public IReadOnlyDictionary<SiloId, ushort> Slow { get; init; } = new Dictionary<SiloId, ushort>();
 
-    /// <summary>The silos that offer less than all; null without <see cref="Describe.WithFleet"/>.</summary>
-    public IReadOnlyList<(SiloId Silo, SiloOffer Offer)>? Offers { get; init; }
+    /// <summary>The silos that offer less than all.</summary>
+    public IReadOnlyList<(SiloId Silo, SiloOffer Offer)> Offers { get; init; } = [];
 }
 
 /// <summary>Which losses would lose pages.</summary>
@@ -104,6 +102,6 @@ internal sealed record ClusterDetails(int Level)
 /// <param name="ColocatedShards">How many such shards there are.</param>
 internal sealed record LossRisks(IReadOnlyList<SiloId> Silos, IReadOnlyList<SiloId> Machines, int ColocatedShards)
 {
-    /// <summary>The same as <see cref="Machines"/> for racks; null from a leader before 0.4.</summary>
-    public IReadOnlyList<SiloId>? Racks { get; init; }
+    /// <summary>The same as <see cref="Machines"/> for racks.</summary>
+    public IReadOnlyList<SiloId> Racks { get; init; } = [];
 }

@@ -1,7 +1,7 @@
 namespace Rum.Core.Council;
 
 /// <summary>A command about permits to stop.</summary>
-internal abstract record StopCommand : Command
+internal closed record StopCommand : Command
 {
     internal override int RequiredLevel => FeatureLevel.V02;
 }

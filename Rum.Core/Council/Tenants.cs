@@ -8,7 +8,7 @@ namespace Rum.Core.Council;
 internal sealed record TenantEntry(string Name, KeyOwner Number, uint Generation, Quota Limits);
 
 /// <summary>A command about the tenant directory.</summary>
-internal abstract record TenantCommand : Command
+internal closed record TenantCommand : Command
 {
     internal override int RequiredLevel => FeatureLevel.V02;
 }

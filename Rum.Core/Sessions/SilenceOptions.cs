@@ -13,12 +13,6 @@ internal sealed record SilenceOptions
     public long PatienceNs(long gapNs) => Math.Clamp(2 * gapNs, SuspectNs, 4 * SuspectNs);
 
     /// <summary>
-    /// Without a sign after somebody else doubted it. Shorter makes a living silo on a bad network pay for a wrong
-    /// suspicion, as the simulation of signs shows.
-    /// </summary>
-    public long ProbeNs => SuspectNs * 4 / 5;
-
-    /// <summary>
     /// Without progress of its control plane, though its page thread speaks. Longer: threads of a pool wait for each
     /// other on a busy machine, and pages go on meanwhile.
     /// </summary>

@@ -17,7 +17,6 @@ internal sealed class SilenceTable(SilenceOptions? options = null)
         public long SinceNs;
         public long HeardNs;
         public long ProgressNs;
-        public long ProbedNs;
         public long GapNs;
         public ulong Progress;
         public bool Signed;
@@ -96,30 +95,7 @@ internal sealed class SilenceTable(SilenceOptions? options = null)
             record.GapNs = Math.Max(record.GapNs, gap);
         record.Signed = true;
         record.HeardNs = Math.Max(record.HeardNs, nowNs);
-        // What was sent before the doubt arrived may be heard after it, and clears it all the same: the next silence is
-        // missed in its own time.
-        if (nowNs >= record.ProbedNs)
-            record.ProbedNs = 0;
         return Keep(sign.Silo, record, nowNs);
-    }
-
-    /// <summary>
-    /// Somebody else doubts an incarnation of a silo: unless its page thread speaks within
-    /// <see cref="SilenceOptions.ProbeNs"/> it counts as silent, earlier than without. A sign clears the doubt. True:
-    /// that incarnation is expected to speak, and is listened to more closely from now on.
-    /// </summary>
-    public bool Probe(SiloId silo, Incarnation life, long nowNs)
-    {
-        if (
-            !_silos.TryGetValue(silo, out Record record)
-            || record.Incarnation != life
-            || !record.Signed
-            || record.Noticed
-            || record.ProbedNs != 0
-        )
-            return false;
-        Set(silo, record with { ProbedNs = nowNs });
-        return true;
     }
 
     /// <summary>It left: it may be silent.</summary>
@@ -189,8 +165,6 @@ internal sealed class SilenceTable(SilenceOptions? options = null)
     {
         long patience = _options.PatienceNs(record.GapNs);
         long silent = record.HeardNs + (record.Signed ? patience : _options.JoiningNs);
-        if (record.ProbedNs != 0)
-            silent = Math.Min(silent, record.ProbedNs + _options.ProbeNs + patience - _options.SuspectNs);
         return Math.Min(silent, record.ProgressNs + _options.HungNs);
     }
 
@@ -200,7 +174,6 @@ internal sealed class SilenceTable(SilenceOptions? options = null)
         return record with
         {
             Noticed = true,
-            ProbedNs = 0,
             SilentSinceNs = Math.Min(record.HeardNs, record.ProgressNs),
             SpeaksSinceNs = nowNs,
             Lapses = calm ? 1 : record.Lapses + 1,

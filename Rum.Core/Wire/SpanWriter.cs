@@ -101,14 +101,6 @@ internal ref struct SpanWriter(Span<byte> buffer)
     /// <summary>Writes a string as UTF-8 with a length of 16 bits.</summary>
     public void String(string value) => Bytes(Encoding.UTF8.GetBytes(value));
 
-    /// <summary>Writes a count of 32 bits, then each string.</summary>
-    internal void Strings(IReadOnlyList<string> values)
-    {
-        U32((uint)values.Count);
-        foreach (string value in values)
-            String(value);
-    }
-
     private bool Take(int count, out Span<byte> to)
     {
         if (Overflowed || count > _buffer.Length - Length)

@@ -1,5 +1,5 @@
 using Rum.Core;
-using Rum.Core.Paxos;
+using Rum.Core.Council.Codec;
 using Rum.FastPath.Frames;
 
 namespace Rum.FastPath.Keys;
@@ -33,7 +33,7 @@ internal static unsafe class FrameRights
             or FrameType.Fence
             or FrameType.ListPages
             or FrameType.Hello => true,
-            FrameType.Control => header->FragmentIndex != 0 || payload == null || *payload != PaxosCodec.Mark,
+            FrameType.Control => header->FragmentIndex != 0 || payload == null || *payload != RequestCodec.PaxosMark,
             _ => false,
         };
     }

@@ -137,7 +137,7 @@ internal sealed partial class MembershipReaper(
                 outcome = outcome == Outcome.Settled ? Outcome.Pending : outcome;
                 continue;
             }
-            if (DeathVerdict.ReasonFor(entry, silo, status.Details?.Silos.GetValueOrDefault(silo.Member.Id)) is { } why)
+            if (DeathVerdict.ReasonFor(entry, silo, status.Details.Silos.GetValueOrDefault(silo.Member.Id)) is { } why)
             {
                 if (_logged.Add(entry.SiloAddress))
                     LogDead(name, why);

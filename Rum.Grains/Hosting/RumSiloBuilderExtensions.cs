@@ -86,7 +86,6 @@ public static class RumSiloBuilderExtensions
         builder.Services.AddSingleton<MapStorage>();
         builder.Services.AddSingleton<LocalPartitions>();
         builder.Services.AddSingleton<MapBuffers>();
-        builder.Services.AddSingleton<MapFeatures>();
         builder.Services.AddSingleton<StandbyPartitions>();
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services =>
             ActivatorUtilities.CreateInstance<MapEndpoint>(

@@ -214,7 +214,6 @@ internal sealed class MapPartition
             else
             {
                 long delayMs = await _table!.UpkeepStepAsync().ConfigureAwait(false);
-                await _segment.NameAsync().ConfigureAwait(false);
                 _upkeep.Set(delayMs == 0 ? 0 : Math.Max(delayMs, _table.UpkeepIntervalMs));
             }
         }

@@ -78,7 +78,7 @@ internal sealed class MapPartitionGrain(LocalPartitions local, MapBuffers buffer
         (ulong, long) seen = _ringVersion;
         if ((_ringVersion = ring.Version) == seen)
             return;
-        if (ring.Elsewhere(await ring.FindAsync(this.GetPrimaryKeyString(), isNew: false)) is { } home)
+        if (ring.Elsewhere(await ring.FindAsync(this.GetPrimaryKeyString(), byHash: false)) is { } home)
             GrainContext.Migrate(GrainRing.Hint(home));
     }
 }

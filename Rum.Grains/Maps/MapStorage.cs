@@ -11,7 +11,7 @@ namespace Rum.Grains.Maps;
 /// What the map partitions of one Orleans host share: a page client, a cache, and a session for each tenant that has
 /// any open. It costs nothing until the first partition opens. Any thread.
 /// </summary>
-internal sealed class MapStorage(SiloNode node, GrainCouncil council, MapFeatures features) : IDisposable
+internal sealed class MapStorage(SiloNode node, GrainCouncil council) : IDisposable
 {
     // 64 MiB.
     private const int CachedPagesMax = 16_384;
@@ -23,8 +23,6 @@ internal sealed class MapStorage(SiloNode node, GrainCouncil council, MapFeature
     private readonly HashSet<PartitionId> _renters = [];
     private PageTransfers? _pages;
     private bool _disposed;
-
-    public MapFeatures Features => features;
 
     /// <summary>The time of expiries, which must not change when a partition moves to another silo.</summary>
     public ClusterClock Clock => node.Clock;

@@ -22,7 +22,6 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
     private TenantSession _session = null!;
     private PageTransfers _pages = null!;
     private SegmentHandle? _handle;
-    private bool _isNamed;
 
     public int Pages { get; private set; }
 
@@ -31,8 +30,6 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
 
     public bool IsLeased => _session.IsLeased;
 
-    public bool AllowsFormat2 => storage.Features.IsUpgraded;
-
     public bool HasEnded => _session.HasEnded;
 
     /// <summary>Opens or creates it. <see cref="CloseAsync"/> must come before it is opened again.</summary>
@@ -40,8 +37,6 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
     /// <exception cref="MapFailure">It is unavailable.</exception>
     public async Task<string?> OpenAsync(bool creates)
     {
-        await storage.Features.LearnAsync().ConfigureAwait(false);
-        _isNamed = storage.Features.IsUpgraded;
         await JoinSessionAsync().ConfigureAwait(false);
         Result result = await _session
             .DecideAsync(new Open(_session.Id, _key, OpenMode.Write) { Tag = _tag })
@@ -67,15 +62,6 @@ internal sealed class PartitionSegment(MapStorage storage, PartitionId id) : IMa
         _pages = storage.Pages;
         Check(await _pages.TakeOverAsync(_handle.Value, Pages).ConfigureAwait(false));
         return null;
-    }
-
-    /// <summary>Stores its name if it was opened before the cluster could. That keeps the write token.</summary>
-    public async Task NameAsync()
-    {
-        if (_isNamed || !storage.Features.IsUpgraded)
-            return;
-        _isNamed = true;
-        await _session.DecideAsync(new Open(_session.Id, _key, OpenMode.Write) { Tag = _tag }).ConfigureAwait(false);
     }
 
     public async Task TransferAsync(List<PageTransfer> transfers) =>

@@ -4,6 +4,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Grains.Maps;
 using Rum.Silo;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Grains.Placement;
 

@@ -33,12 +33,12 @@ internal sealed class GrainRing(
     /// The shard that a grain follows: its segment's first where the segment exists, else that of the hash, where a new
     /// segment begins.
     /// </summary>
-    public async ValueTask<ShardId> FindAsync(string key, bool isNew)
+    public async ValueTask<ShardId> FindAsync(string key, bool byHash)
     {
         if (!GrainKeys.TryParseSegment(key, out SegmentKey named, out SegmentId segment))
             return Hash(GrainKeys.TryParseSession(key, out ulong session) ? StableHash.Mix(session) : TextHash(key));
         if (
-            !(isNew && !named.IsAnonymous)
+            !byHash
             && await council.AskAsync(new ShowSegment(named.Value, segment)).ConfigureAwait(false)
                 is SegmentAnswer { Details: { } details }
         )

@@ -28,8 +28,8 @@ internal sealed class RingPlacementDirector(GrainRing ring, SessionHomes session
             && compatible.Contains(host)
         )
             return host;
-        bool isNew = target.RequestContextData?.ContainsKey(GrainCalls.CreatesKey) == true;
-        ShardId shard = await ring.FindAsync(key, isNew).ConfigureAwait(false);
+        bool byHash = target.RequestContextData?.ContainsKey(GrainCalls.PlaceByHashKey) == true;
+        ShardId shard = await ring.FindAsync(key, byHash).ConfigureAwait(false);
         if (ring.SiloOf(shard) is { } home && compatible.Contains(home))
             return home;
         return compatible

@@ -8,18 +8,18 @@ namespace Rum.Grains.Placement;
 
 /// <summary>
 /// Matches Orleans silos to RUM members. An Orleans silo may have any SiloName, so it publishes the name of its RUM
-/// silo in its grain manifest, which every silo of the cluster fetches anyway. Older silos publish nothing, and their
-/// SiloName is the RUM name. Any thread.
+/// silo in its grain manifest, which every silo of the cluster fetches anyway. Any thread.
 /// </summary>
 internal sealed class SiloMatcher(IClusterManifestProvider manifests, IClusterMembershipService membership)
 {
     private const string NameProperty = "rum.silo";
+
+    // Silos of 0.4.0 use session grains only if every silo publishes this.
     private const string LifecycleProperty = "rum.lifecycle";
 
     // Orleans drops the manifest of a silo that is no longer active, but its row must still be matched.
     private readonly ConcurrentDictionary<SiloAddress, string?> _names = new();
     private ClusterManifest? _read;
-    private volatile Tuple<ClusterManifest, bool>? _allHost;
 
     /// <summary>Changes whenever an answer may: with Orleans' membership, and when a silo's manifest arrives.</summary>
     public long Version
@@ -33,18 +33,6 @@ internal sealed class SiloMatcher(IClusterManifestProvider manifests, IClusterMe
 
     /// <summary>The version of Orleans' membership, which the manifests follow with a delay.</summary>
     public long MembershipVersion => membership.CurrentSnapshot.Version.Value;
-
-    /// <summary>Whether the session grains of every RUM silo take heartbeats.</summary>
-    public bool AllHostLifecycles
-    {
-        get
-        {
-            ClusterManifest current = manifests.Current;
-            if (_allHost is not { } known || !ReferenceEquals(known.Item1, current))
-                _allHost = known = new(current, current.Silos.Values.All(HostsLifecycles));
-            return known.Item2;
-        }
-    }
 
     /// <summary>
     /// The name of the RUM silo that runs in an Orleans silo, null if none does. For a silo whose manifest this host
@@ -99,9 +87,6 @@ internal sealed class SiloMatcher(IClusterManifestProvider manifests, IClusterMe
 
     private static string? NameIn(GrainManifest manifest, ClusterMember silo) =>
         PropertiesIn(manifest)?.GetValueOrDefault(NameProperty, silo.Name);
-
-    private static bool HostsLifecycles(GrainManifest manifest) =>
-        PropertiesIn(manifest)?.ContainsKey(LifecycleProperty) ?? true;
 
     private static ImmutableDictionary<string, string>? PropertiesIn(GrainManifest manifest) =>
         manifest

@@ -77,7 +77,7 @@ internal sealed partial class SegmentGrain : IWatchedSegment, IPublishedSegment,
             return;
         }
         // A name without a segment follows the ring too, so that its grain leaves a silo that is drained.
-        Shard ??= await ring.FindAsync(this.GetPrimaryKeyString(), isNew: false);
+        Shard ??= await ring.FindAsync(this.GetPrimaryKeyString(), byHash: false);
         if (ring.ElsewhereAheadOfDrain(Shard.Value) is { } home)
             GrainContext.Migrate(GrainRing.Hint(home));
     }

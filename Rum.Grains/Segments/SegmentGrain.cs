@@ -24,7 +24,7 @@ internal sealed partial class SegmentGrain(
     GrainCallCounters counters,
     GrainStates states,
     NameFeed feed
-) : Grain, ISegmentGrain, ISegmentInspection, IRingGrain
+) : Grain, ISegmentGrain, IAllocatedSegment, ISegmentInspection, IRingGrain
 {
     // A key that is made and freed again and again keeps its activation.
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(2);
@@ -65,6 +65,14 @@ internal sealed partial class SegmentGrain(
     {
         local.Remove(GrainContext);
         _watchers?.Dispose();
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public Task ActivateAsync(ushort firstShard)
+    {
+        if (!_wasFreed)
+            Stay(_segment, _key.Value, new ShardId(firstShard));
         return Task.CompletedTask;
     }
 
@@ -208,7 +216,7 @@ internal sealed partial class SegmentGrain(
         CouncilAnswer answer = await council.AskAsync(new ShowSegment(_key.Value, _segment));
         SegmentDetails? details = (answer as SegmentAnswer)?.Details;
         if (details is not null)
-            Stay(details.Info.Id, details.FirstShard);
+            Stay(details.Info.Id, details.Info.Key, details.FirstShard);
         else if (answer.Error == RumError.NotFound)
             LeaveSoon();
         return (GrainCouncil.ReplyOf(answer), details);
@@ -222,13 +230,19 @@ internal sealed partial class SegmentGrain(
         if (result?.Error == RumError.None && command is Allocate or Resize or Free or PublishDraft)
             _watchers?.Refresh();
         if (result is SegmentResult { Error: RumError.None } opened)
-            Stay(opened.Segment, opened.FirstShard);
+            Stay(opened.Segment, opened.Key, opened.FirstShard);
         return GrainCouncil.ReplyOf(reply, result);
     }
 
     // The segment exists, and this is where it begins: the ring may not have been able to tell before.
-    private void Stay(SegmentId segment, ShardId first)
+    private void Stay(SegmentId segment, UInt128 key, ShardId first)
     {
+        // A named segment was called by its number. Its own grain has its key.
+        if (key != _key.Value)
+        {
+            DeactivateOnIdle();
+            return;
+        }
         (Segment, _wasFreed) = (segment, false);
         _leaving?.Dispose();
         _leaving = null;
@@ -254,7 +268,7 @@ internal sealed partial class SegmentGrain(
         }
         CouncilAnswer answer = await council.AskAsync(new ShowSegment(_key.Value, _segment));
         if (answer is SegmentAnswer { Details: { } details })
-            Stay(details.Info.Id, details.FirstShard);
+            Stay(details.Info.Id, details.Info.Key, details.FirstShard);
         // InvalidArgument: several tenants use the key, so it has no single home.
         else if (answer.Error is RumError.NotFound or RumError.InvalidArgument)
             DeactivateUnlessWatched();

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Orleans.Metadata;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Grains.Watching;
@@ -9,20 +8,14 @@ using Rum.Silo.Control;
 namespace Rum.Grains.Segments;
 
 /// <summary>Observes segments' grains for the programs that watch names at this silo. Any thread.</summary>
-internal sealed partial class SiloObserver(
-    SiloNode node,
-    IGrainFactory grains,
-    IClusterManifestProvider manifests,
-    GrainInterfaceTypeResolver interfaces,
-    ILogger<SiloObserver> log
-) : ISegmentObserver, INameGrains, ILifecycleParticipant<ISiloLifecycle>
+internal sealed partial class SiloObserver(SiloNode node, IGrainFactory grains, ILogger<SiloObserver> log)
+    : ISegmentObserver,
+        INameGrains,
+        ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly GrainInterfaceType _segment = interfaces.GetGrainInterfaceType(typeof(ISegmentGrain));
-    private readonly GrainInterfaceType _watched = interfaces.GetGrainInterfaceType(typeof(IWatchedSegment));
     private ISegmentObserver? _reference;
-    private ClusterManifest? _upgraded;
 
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle lifecycle) =>
@@ -31,7 +24,7 @@ internal sealed partial class SiloObserver(
     /// <inheritdoc/>
     public async Task<NameNotice?> SubscribeAsync(WatchedName name, ulong atLeast)
     {
-        if (name.Key == UInt128.Zero || node.Plane.Carrier is null || !IsUpgraded())
+        if (name.Key == UInt128.Zero || node.Plane.Carrier is null)
             return null;
         try
         {
@@ -67,19 +60,6 @@ internal sealed partial class SiloObserver(
         node.Watchers.Detach(this);
         return Task.CompletedTask;
     }
-
-    // A grain may be active on a silo of an older version, which could not decode the call.
-    private bool IsUpgraded()
-    {
-        ClusterManifest now = manifests.Current;
-        if (now != _upgraded && now.Silos.Values.Any(IsOlder))
-            return false;
-        _upgraded = now;
-        return true;
-    }
-
-    private bool IsOlder(GrainManifest silo) =>
-        silo.Interfaces.ContainsKey(_segment) && !silo.Interfaces.ContainsKey(_watched);
 
     [LoggerMessage(888, LogLevel.Debug, "no grain took the subscription to a name: {Reason}")]
     private partial void LogNotSubscribed(string reason);

@@ -12,8 +12,7 @@ namespace Rum.Grains.Sessions;
 internal sealed class HeartbeatRelay
 {
     private const int DeliveriesMax = 16_384;
-    private const long BypassMs = 1000,
-        OldLeaderBypassMs = 10_000;
+    private const long BypassMs = 1000;
 
     // A program that cannot reach its grain's silo comes back, and is served here for up to this long.
     private const long RedirectPauseMs = 30_000;
@@ -99,10 +98,7 @@ internal sealed class HeartbeatRelay
             return null;
         CouncilAnswer answer = await _council.AskAsync(new CountHeartbeats(sessions), _patience).ConfigureAwait(false);
         if (answer is not StandingsAnswer { GrainsHost: true })
-        {
-            long pauseMs = answer.Error == RumError.InvalidArgument ? OldLeaderBypassMs : BypassMs;
-            Volatile.Write(ref _bypassUntilMs, Environment.TickCount64 + pauseMs);
-        }
+            Volatile.Write(ref _bypassUntilMs, Environment.TickCount64 + BypassMs);
         return answer as StandingsAnswer;
     }
 }

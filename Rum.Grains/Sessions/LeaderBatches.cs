@@ -45,7 +45,7 @@ internal sealed class LeaderBatches<T>(Func<T[], Task<StandingsAnswer?>> ask)
             StandingsAnswer? answer = asked.IsCompletedSuccessfully ? await asked.ConfigureAwait(false) : null;
             for (int i = 0; i < batch.Length; i++)
                 batch[i].Done.SetResult(i < answer?.Standings.Count ? new Reply(answer, answer.Standings[i]) : null);
-            if (batch.Length < LeaseMark.BatchMax)
+            if (batch.Length < SessionClaim.BatchMax)
                 await Task.Delay(Pause).ConfigureAwait(false);
         }
     }
@@ -54,7 +54,7 @@ internal sealed class LeaderBatches<T>(Func<T[], Task<StandingsAnswer?>> ask)
     {
         lock (_lock)
         {
-            var batch = new (T, TaskCompletionSource<Reply?>)[Math.Min(_waiting.Count, LeaseMark.BatchMax)];
+            var batch = new (T, TaskCompletionSource<Reply?>)[Math.Min(_waiting.Count, SessionClaim.BatchMax)];
             for (int i = 0; i < batch.Length; i++)
                 batch[i] = _waiting.Dequeue();
             _isSending = batch.Length > 0;

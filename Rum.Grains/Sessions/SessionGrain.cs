@@ -1,11 +1,14 @@
 using Orleans.Placement;
+using Orleans.Runtime.Placement;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Sessions;
 using Rum.FastPath.Linux;
+using Rum.Grains.Carrying;
 using Rum.Grains.Dashboard;
 using Rum.Grains.Inspection;
 using Rum.Grains.Placement;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Usage;
 
 namespace Rum.Grains.Sessions;
@@ -20,6 +23,7 @@ namespace Rum.Grains.Sessions;
 internal sealed class SessionGrain(
     GrainCouncil council,
     SessionReviewer reviewer,
+    GrainRing ring,
     SessionHomes homes,
     SessionMover mover,
     LocalGrains local,
@@ -164,10 +168,8 @@ internal sealed class SessionGrain(
         CouncilAnswer answer = await council.AskAsync(new CountHeartbeats([new SessionId(_session)]));
         if (answer is StandingsAnswer { Standings: [var standing] })
             Hear(standing);
-        else if (answer.Error == RumError.InvalidArgument) // The leader is older than 0.4.
-            answer = await council.AskAsync(new RenewLeases([new SessionId(_session)]));
         GrainReply reply = GrainCouncil.ReplyOf(answer);
-        return _watch is { HasEnded: true } || answer is LeasesAnswer { Counters: [0] }
+        return _watch is { HasEnded: true }
             ? reply with
             {
                 Error = (ushort)RumError.SessionExpired,
@@ -185,7 +187,15 @@ internal sealed class SessionGrain(
             GrainCouncil.AllocateOf(new SessionId(_session), UInt128.Zero, call)
         );
         if (result is SegmentResult { Error: RumError.None } made)
-            grains.GetGrain<ISegmentGrain>(GrainKeys.OfSegment(default, made.Segment)).DescribeAsync().Ignore();
+        {
+            RequestContext.Set(GrainCalls.PlaceByHashKey, true);
+            if (ring.SiloOf(made.FirstShard) is { } home)
+                RequestContext.Set(IPlacementDirector.PlacementHintKey, home);
+            grains
+                .GetGrain<IAllocatedSegment>(GrainKeys.OfSegment(default, made.Segment))
+                .ActivateAsync(made.FirstShard.Value)
+                .Ignore();
+        }
         return GrainCouncil.ReplyOf(reply, result);
     }
 

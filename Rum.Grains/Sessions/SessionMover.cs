@@ -6,12 +6,8 @@ using Rum.Silo.Usage;
 namespace Rum.Grains.Sessions;
 
 /// <summary>Takes a session's state from one activation to the next. Any thread.</summary>
-internal sealed class SessionMover(
-    IServiceProvider services,
-    SiloMatcher silos,
-    SessionHomes homes,
-    IGrainFactory grains
-) : GrainServiceClient<ISessionCensus>(services)
+internal sealed class SessionMover(IServiceProvider services, SessionHomes homes, IGrainFactory grains)
+    : GrainServiceClient<ISessionCensus>(services)
 {
     private const int AttemptsMax = 30;
 
@@ -21,8 +17,6 @@ internal sealed class SessionMover(
     /// <summary>Ends when the grain has left. If the silo refuses or the task fails, the grain stays.</summary>
     public async Task MoveAsync(SessionGrain grain, SiloAddress to)
     {
-        if (!silos.AllHostLifecycles)
-            return;
         byte[] track = SessionPayloads.Encode(grain.Track, withHistory: true, MonotonicClock.NowNs);
         // A leader that has just died still looks like a good home.
         Task<bool> accepts = GetGrainService(to).AcceptAsync(grain.Session, track);
@@ -44,7 +38,7 @@ internal sealed class SessionMover(
     {
         RequestContext.Clear();
         await after.ConfigureAwait(false);
-        for (int i = 0; i < AttemptsMax && !homes.IsLeaving && silos.AllHostLifecycles; i++)
+        for (int i = 0; i < AttemptsMax && !homes.IsLeaving; i++)
         {
             Task call = grains
                 .GetGrain<ISessionLifecycle>(GrainKeys.OfSession(session))

@@ -11,12 +11,12 @@ internal static class SessionPayloads
 {
     public static byte[] Encode(SessionStanding standing, ProgramStatus? status)
     {
-        Span<byte> buffer = stackalloc byte[SessionCodec.StandingBytesMax + 1 + UsageCodec.StatusBytesMax];
+        Span<byte> buffer = stackalloc byte[Shapes.StandingBytesMax + 1 + Shapes.ProgramBytesMax];
         var to = new SpanWriter(buffer);
-        SessionCodec.Write(ref to, standing);
+        to.Put(standing, Shapes.Standing);
         to.Bool(status is not null);
         if (status is not null)
-            UsageCodec.Write(ref to, status);
+            to.Put(status, Shapes.Program);
         Invariant.Check(!to.Overflowed);
         return buffer[..to.Length].ToArray();
     }
@@ -24,8 +24,8 @@ internal static class SessionPayloads
     public static (SessionStanding Standing, ProgramStatus? Status) DecodeStanding(byte[] bytes)
     {
         var from = new SpanReader(bytes);
-        SessionStanding standing = SessionCodec.ReadStanding(ref from);
-        ProgramStatus? status = from.Bool() ? UsageCodec.ReadStatus(ref from) : null;
+        SessionStanding standing = from.Get(Shapes.Standing);
+        ProgramStatus? status = from.Bool() ? from.Get(Shapes.Program) : null;
         return from.Failed ? throw new InvalidDataException("a session's state cannot be decoded") : (standing, status);
     }
 

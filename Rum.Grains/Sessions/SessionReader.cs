@@ -8,12 +8,9 @@ using Rum.Silo.Usage;
 namespace Rum.Grains.Sessions;
 
 /// <summary>Reads statistics from the session grains when a report is requested. Any thread.</summary>
-internal sealed class SessionReader(
-    IServiceProvider services,
-    IGrainFactory grains,
-    SessionHomes homes,
-    SiloMatcher silos
-) : GrainServiceClient<ISessionCensus>(services), ISessionGrains
+internal sealed class SessionReader(IServiceProvider services, IGrainFactory grains, SessionHomes homes)
+    : GrainServiceClient<ISessionCensus>(services),
+        ISessionGrains
 {
     // A reading stays in reports for this long, so a program keeps its row while its grain migrates.
     private const long KeepNs = 10_000_000_000;
@@ -30,9 +27,6 @@ internal sealed class SessionReader(
     // A silo that has not answered the last call is not called again, so it delays only one report.
     private readonly ConcurrentDictionary<SiloAddress, bool> _called = new();
     private long _restUntilNs;
-
-    /// <inheritdoc/>
-    public bool HostLifecycles => silos.AllHostLifecycles;
 
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<SessionId, WatchedProgram>> ReadAsync()

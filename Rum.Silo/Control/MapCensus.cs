@@ -38,11 +38,7 @@ internal sealed class MapCensus(Incarnation silo, CouncilRouter council)
         {
             using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(NoteMaps.RepeatMs));
             foreach (PartitionCounts[] batch in counts.Chunk(NoteMaps.PartitionsMax))
-            {
-                // A leader of an older version refuses it.
-                if ((await council.AskForGrainAsync(new NoteMaps(silo, batch), timeout.Token)).Error != RumError.None)
-                    break;
-            }
+                await council.AskForGrainAsync(new NoteMaps(silo, batch), timeout.Token);
             (_sent, _sentMs) = (counts, nowMs);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or ObjectDisposedException)

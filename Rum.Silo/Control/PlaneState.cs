@@ -62,9 +62,8 @@ internal sealed partial class PlaneState
     public IRequestCarrier? Carrier =>
         _running is var running && TroubleOf(running).Length == 0 ? running.Carrier : null;
 
-    /// <summary>Null unless this silo's Orleans host runs, and grains can host every session.</summary>
-    public ISessionGrains? SessionGrains =>
-        Volatile.Read(ref _sessionGrains) is { HostLifecycles: true } grains ? grains : null;
+    /// <summary>Null unless this silo's Orleans host runs.</summary>
+    public ISessionGrains? SessionGrains => Volatile.Read(ref _sessionGrains);
 
     /// <summary>Commands that went directly to the council although the silo runs Orleans.</summary>
     public long Bypassed => Interlocked.Read(ref _bypassed);

@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
 
@@ -13,9 +12,6 @@ internal sealed class UsageFeed(CouncilRouter council)
 {
     private const int WaitingMax = 1024;
 
-    // After a refusal, which means that the leader runs an older version.
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
-
     private readonly Channel<CouncilRequest> _notes = Channel.CreateBounded<CouncilRequest>(
         new BoundedChannelOptions(WaitingMax) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true }
     );
@@ -28,9 +24,7 @@ internal sealed class UsageFeed(CouncilRouter council)
         {
             try
             {
-                CouncilAnswer answer = await council.AskForGrainAsync(await _notes.Reader.ReadAsync(stop), stop);
-                if (answer.Error == RumError.InvalidArgument)
-                    await Task.Delay(Pause, stop);
+                await council.AskForGrainAsync(await _notes.Reader.ReadAsync(stop), stop);
             }
             catch (Exception e) when (e is CouncilUnreachableException or OperationCanceledException)
             {

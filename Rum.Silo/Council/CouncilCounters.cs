@@ -12,9 +12,6 @@ internal struct CouncilCounters
     /// <summary>Requests that only read.</summary>
     public long Queries;
 
-    /// <summary>Living silos that somebody else doubted, and that were listened to more closely for it.</summary>
-    public long Doubts;
-
     /// <summary>Sessions whose lease ended.</summary>
     public long SessionsExpired;
 

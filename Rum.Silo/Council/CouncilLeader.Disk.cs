@@ -1,4 +1,5 @@
 using Rum.Core.Council;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Storage;
 
 namespace Rum.Silo.Council;
@@ -45,7 +46,7 @@ internal sealed partial class CouncilLeader
             RewriteIfDeleted();
         if (Trouble.Length == 0 || TryReturn())
             return true;
-        Follow().TakeInSilence(_turns.Mail, _turns.Round);
+        Follow().TakeInSilence(_mailbox.Messages, _mailbox.Requests);
         return false;
     }
 

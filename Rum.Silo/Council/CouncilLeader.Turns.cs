@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
+using Rum.Silo.Paxos;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Storage;
 
 namespace Rum.Silo.Council;
@@ -25,7 +26,7 @@ internal sealed partial class CouncilLeader
 
     /// <summary>For the silo's heartbeats. Any thread.</summary>
     internal SeatRole Role =>
-        Trouble.Length > 0 || _turns.Ended || Volatile.Read(ref _writingSinceNs) < _seat.NowNs - HungDiskNs
+        Trouble.Length > 0 || _mailbox.HasFailed || Volatile.Read(ref _writingSinceNs) < _seat.NowNs - HungDiskNs
             ? SeatRole.None
         : LeadsHere ? SeatRole.Leads
         : SeatRole.Follows;
@@ -39,7 +40,7 @@ internal sealed partial class CouncilLeader
     /// <param name="generation">What the asker's frames carry, 0 where it belongs to no cluster yet: of another one
     /// than this nothing is done for it.</param>
     public bool TryAsk(CouncilRequest request, Action<CouncilAnswer> answer, uint generation = 0) =>
-        _turns.TryAsk(new Asked(request, answer, generation), mayWork: false, out _);
+        _mailbox.TryPost(new Asked(request, answer, generation), mayAcquire: false, out _);
 
     /// <summary>
     /// Asks, and where nobody else asks and nobody has the turn does the council's work itself, the disk's part
@@ -48,7 +49,7 @@ internal sealed partial class CouncilLeader
     public async Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation)
     {
         var answered = new TaskCompletionSource<CouncilAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!_turns.TryAsk(new Asked(request, answered.SetResult, 0), mayWork: true, out bool works))
+        if (!_mailbox.TryPost(new Asked(request, answered.SetResult, 0), mayAcquire: true, out bool works))
             throw new CouncilUnreachableException("the council of this silo is overloaded or stopping");
         if (works && !DoTurn())
             throw new CouncilUnreachableException(
@@ -59,9 +60,9 @@ internal sealed partial class CouncilLeader
 
     private void Run()
     {
-        while (_turns.WaitAndTake())
+        while (_mailbox.WaitAndAcquire())
             DoTurn();
-        if (!_turns.Ended)
+        if (!_mailbox.HasFailed)
             Guard(Finish);
     }
 
@@ -111,7 +112,7 @@ internal sealed partial class CouncilLeader
     private void Begin()
     {
         _post.Look();
-        foreach (PaxosEnvelope letter in _turns.Mail)
+        foreach (PaxosEnvelope letter in _mailbox.Messages)
         {
             _post.NoteSender(letter);
             if (letter.Message is Unable unable)
@@ -131,9 +132,9 @@ internal sealed partial class CouncilLeader
         }
         FollowElection();
         if (_leadership is not null)
-            _leadership.Take(_turns.Round);
+            _leadership.Take(_mailbox.Requests);
         else
-            Follow().Take(_turns.Round);
+            Follow().Take(_mailbox.Requests);
     }
 
     /// <summary>Up to the disk. False: there was nothing to write.</summary>
@@ -256,7 +257,7 @@ internal sealed partial class CouncilLeader
         // A leader's beats release what waits for a key, and those for a dead voter would keep it looking.
         if (_leadership is not { Leads: true })
             due = Math.Min(due, _post.DueNs);
-        _turns.Give(Trouble.Length > 0 ? _seat.Disk.RetryAtNs : due, well);
+        _mailbox.Release(Trouble.Length > 0 ? _seat.Disk.RetryAtNs : due, failed: !well);
     }
 
     /// <summary>
@@ -274,7 +275,7 @@ internal sealed partial class CouncilLeader
         if (!runs)
             Dismiss();
         else if (_leadership is null)
-            Volatile.Write(ref _leadership, new Leadership(_seat, _turns.Signs, _post, _ends));
+            Volatile.Write(ref _leadership, new Leadership(_seat, _mailbox.Signs, _post, _ends));
         if (!_seat.Core.Ready || _leadership is not { Leads: false } elected)
             return;
         _following = null;
@@ -288,7 +289,7 @@ internal sealed partial class CouncilLeader
             return;
         Volatile.Write(ref _leadership, null);
         last.Dismiss(Follow().Referral);
-        _turns.Signs.MissNobody();
+        _mailbox.Signs.MissNobody();
     }
 
     private Following Follow() => _following ??= new Following(_seat, _post);

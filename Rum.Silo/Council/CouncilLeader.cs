@@ -1,8 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
 using Rum.Core.Sessions;
+using Rum.Silo.Paxos;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Storage;
 
 namespace Rum.Silo.Council;
@@ -10,7 +11,7 @@ namespace Rum.Silo.Council;
 /// <summary>
 /// This silo's seat of the council: takes what was asked and what other seats say, and leads where it was elected
 /// (<see cref="Leadership"/>). Elsewhere it names the leader (<see cref="Following"/>). One thread at a time has the
-/// turn and with it all state (<see cref="SeatTurns"/>). Public members may be called from any thread.
+/// turn and with it all state (<see cref="VoterMailbox"/>). Public members may be called from any thread.
 /// </summary>
 internal sealed partial class CouncilLeader : ICouncil, IDisposable
 {
@@ -29,7 +30,7 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
     private const long StallNs = 5_000_000_000;
 
     private readonly SeatState _seat;
-    private readonly SeatTurns _turns;
+    private readonly VoterMailbox _mailbox;
     private readonly SeatPost _post;
     private readonly SessionEnds _ends = new();
     private readonly TimeHistogram _syncs = new();
@@ -59,6 +60,7 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
     /// <param name="link">To the other seats; taken over. Null: a council of one that stays alone.</param>
     /// <param name="silence">From when on a silo counts as silent.</param>
     /// <param name="drive">For a host that gives it its turns itself; null: a thread of its own does.</param>
+    /// <param name="check">Sees the stored state before this voter sends or writes anything, and may throw.</param>
     public CouncilLeader(
         ICouncilStore store,
         int leaseMs,
@@ -67,7 +69,8 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
         Action<Exception> failed,
         ICouncilLink? link = null,
         SilenceOptions? silence = null,
-        SeatDrive? drive = null
+        SeatDrive? drive = null,
+        Action<CouncilMachine>? check = null
     )
     {
         _seat = new SeatState(store.ClusterId, store.Generation, log, nowNs)
@@ -77,11 +80,20 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
             Silence = silence ?? new SilenceOptions(),
             Drive = drive,
         };
-        _turns = new SeatTurns(nowNs);
+        _mailbox = new VoterMailbox(nowNs);
         _post = new SeatPost(link, _seat);
         _store = store;
         _failed = failed;
         _seat.Core = Recover(store);
+        try
+        {
+            check?.Invoke(_seat.Machine);
+        }
+        catch
+        {
+            _post.Dispose();
+            throw;
+        }
         log.LogRecovered(store.ClusterId, store.Generation, _seat.Core.Chosen, _seat.Machine.Sessions.Count());
         if (drive is not null)
             return;
@@ -186,7 +198,7 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
     {
         get
         {
-            (int requests, int letters, int signs) = _turns.Waiting;
+            (int requests, int letters, int signs) = _mailbox.Waiting;
             return
             [
                 new("requests", requests, QueueMax),
@@ -203,12 +215,12 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
 
     /// <summary>Says that the council's thread has been stuck for seconds; null while it works. Any thread.</summary>
     internal string? Stall =>
-        _turns.StalledNs is >= StallNs and long stalled
+        _mailbox.StalledNs is >= StallNs and long stalled
             ? $"the council's thread has been stuck for {stalled / 1_000_000_000} s; check the data disk"
             : null;
 
     /// <summary>When <see cref="Drive"/> is due, 0 for now. Not while it writes.</summary>
-    public long DriveNs => _turns.DueNs;
+    public long DriveNs => _mailbox.DueNs;
 
     /// <summary>
     /// For a host that gives the turns: gives one, or goes on with it behind the disk. True: what the store was given
@@ -216,7 +228,7 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
     /// </summary>
     public bool Drive()
     {
-        if (!_writes && !_turns.TryTake())
+        if (!_writes && !_mailbox.TryAcquire())
             return false;
         bool well = Guard(GoOn);
         if (well && _writes)
@@ -236,7 +248,7 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
             && letter.ClusterId == ClusterId
             && letter.Generation == Generation
         )
-            _turns.Deliver(letter);
+            _mailbox.Post(letter);
     }
 
     /// <summary>
@@ -245,14 +257,14 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
     public void TakeSign(in SiloSign sign)
     {
         _seat.Core.Busy.Heard(sign.Role, _seat.NowNs);
-        _turns.Signs.Take(sign, OwnSilo, LeadsHere, _seat.NowNs);
-        _turns.WakeForSigns();
+        _mailbox.Signs.Take(sign, OwnSilo, LeadsHere, _seat.NowNs);
+        _mailbox.NoteHeartbeat();
     }
 
     /// <summary>Answers what waits, writes a checkpoint and ends the thread. Disposes store and link.</summary>
     public void Dispose()
     {
-        _turns.Close();
+        _mailbox.Close();
         _thread?.Join();
         _store.Dispose();
         _post.Dispose();

@@ -55,9 +55,6 @@ internal static partial class CouncilLog
     )]
     public static partial void LogSilent(this ILogger log, string name);
 
-    [LoggerMessage(120, LogLevel.Information, "Orleans suspects silo {Name}; shortening its failure timeout")]
-    public static partial void LogDoubted(this ILogger log, string name);
-
     [LoggerMessage(119, LogLevel.Warning, "silo {Name} is marked dead; failing over to the other copies")]
     public static partial void LogSuspected(this ILogger log, string name);
 

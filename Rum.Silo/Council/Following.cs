@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
+using Rum.Silo.Paxos;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Silo.Council;
 
@@ -61,8 +62,7 @@ internal sealed class Following(SeatState seat, SeatPost post)
     private void AnswerInSilence(Asked asked)
     {
         long now = seat.NowNs;
-        bool reads =
-            asked.Request is not (CommandRequest or RenewLeases or JudgeLeases or CountHeartbeats or ReviewSessions);
+        bool reads = asked.Request is not (CommandRequest or RenewLeases or CountHeartbeats or ReviewSessions);
         bool nobodyElseCan = asked.Request is Describe || (asked.Request is CommandRequest && seat.IsOnlySeat);
         if (LastLed is { } led && (reads || seat.IsForeign(asked)))
             led.Leadership.Answer(asked);

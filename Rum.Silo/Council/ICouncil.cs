@@ -1,3 +1,4 @@
+using Rum.Core;
 using Rum.Core.Council;
 
 namespace Rum.Silo.Council;
@@ -26,4 +27,32 @@ internal sealed class CouncilUnreachableException(string message, Exception? inn
 
     /// <summary>Whether silos said that they answer nobody without a key, which this process has not.</summary>
     public bool WantsKey { get; init; }
+}
+
+/// <summary>The council answered, but not with what was asked for.</summary>
+internal sealed class CouncilRefusedException(RumError error, string message)
+    : Exception($"the council refused: {message} ({error})")
+{
+    /// <summary>Why.</summary>
+    public RumError Error { get; } = error;
+}
+
+/// <summary>Commands without a session. They throw <see cref="CouncilRefusedException"/>.</summary>
+internal static class CouncilExtensions
+{
+    /// <summary>Returns the command's result, which may be an error.</summary>
+    public static async Task<Result> DecideAsync(this ICouncil council, Command command, CancellationToken stop)
+    {
+        CouncilAnswer answer = await council.AskAsync(new CommandRequest(default, command), stop);
+        return (answer as CommandAnswer)?.Result ?? throw new CouncilRefusedException(answer.Error, answer.Message);
+    }
+
+    /// <summary>For a silo's command about itself. Its only error is StaleView: that incarnation has ended.</summary>
+    public static async Task<Result> ReportAsync(this ICouncil council, Command command, CancellationToken stop)
+    {
+        Result result = await council.DecideAsync(command, stop);
+        return result.Error is RumError.None or RumError.StaleView
+            ? result
+            : throw new CouncilRefusedException(result.Error, result.Message);
+    }
 }

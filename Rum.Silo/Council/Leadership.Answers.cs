@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Silo.Council;
 
@@ -45,9 +46,6 @@ internal sealed partial class Leadership
             case RenewLeases renew:
                 asked.Answer(_sessions.CountersOf(renew.Sessions));
                 return;
-            case JudgeLeases judge:
-                asked.Answer(_sessions.CountersOf(judge.Marks.Select(static mark => mark.Session)));
-                return;
             case SiloHeartbeat report:
                 _versions.Take(report);
                 break;
@@ -76,8 +74,6 @@ internal sealed partial class Leadership
             _silos.TakeHeartbeat(beat);
             Recovery.Hear(beat.Silo, beat.Incarnation);
         }
-        if (asked.Request is DoubtSilo doubt && answer.Error == RumError.None)
-            _silos.TakeDoubt(doubt);
         if (answer.Error == RumError.SessionExpired)
         {
             SessionId session = asked.Request is GetView get ? get.Session : ((Heartbeat)asked.Request).Session;
@@ -104,15 +100,12 @@ internal sealed partial class Leadership
                     {
                         Silos = _versions.OfMembers(),
                         Slow = signs.Slow(seat.Machine.View.Members),
-                        Offers = request.WithFleet ? seat.Machine.ReducedOffers : null,
+                        Offers = seat.Machine.ReducedOffers,
                         Plane = seat.Machine.Plane,
                         Risks = seat.Machine.AssessLosses(FindAbsences()),
-                        Recovery = Recovery.Describe() with
-                        {
-                            SnapshotProblems = request.WithProblems ? seat.Machine.SnapshotProblems() : null,
-                        },
+                        Recovery = Recovery.Describe() with { SnapshotProblems = seat.Machine.SnapshotProblems() },
                     }
-                    : null,
+                    : ClusterDetails.None,
             },
         };
 

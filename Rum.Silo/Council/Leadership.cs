@@ -1,6 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
+using Rum.Silo.Paxos;
 using Rum.Silo.Storage;
 
 namespace Rum.Silo.Council;
@@ -163,7 +163,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
                 continue;
             if (_expiring && _reads[i].Asked.Request is Heartbeat or RenewLeases or CountHeartbeats)
                 continue;
-            if (_reads[i].Asked.Request is JudgeLeases or ReviewSessions && !seat.IsForeign(_reads[i].Asked))
+            if (_reads[i].Asked.Request is ReviewSessions && !seat.IsForeign(_reads[i].Asked))
                 _judges.Add(_reads[i].Asked);
             else
                 Answer(_reads[i].Asked);
@@ -242,7 +242,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         request switch
         {
             GetView get => get.Session.Value == 0 || seat.Machine.IsOpen(get.Session),
-            GetDrops or SiloHeartbeat or DoubtSilo or GetWritePause or NoteProgram or NoteSparse or NoteMaps => true,
+            GetDrops or SiloHeartbeat or GetWritePause or NoteProgram or NoteSparse or NoteMaps => true,
             _ => false,
         };
 
@@ -301,10 +301,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     {
         for (int i = 0; i < _judges.Count; i++)
         {
-            IEnumerable<SessionClaim> claims = _judges[i].Request is JudgeLeases released
-                ? released.Marks.Select(static it => new SessionClaim(it.Session, SessionStep.Expire, it.Counter))
-                : ((ReviewSessions)_judges[i].Request).Claims;
-            if (_sessions.Review(claims, _proposals))
+            if (_sessions.Review(((ReviewSessions)_judges[i].Request).Claims, _proposals))
                 continue;
             Answer(_judges[i]);
             _judges.RemoveAt(i--);

@@ -83,34 +83,7 @@ internal sealed class RemoteCouncil : ICouncil, IDisposable
     }
 
     // Blocks, and only one thread may call it.
-    // A 0.1 silo refuses what it cannot decode instead of naming the leader. The released form finds the leader, and a
-    // leader that was found that way may understand the request after all.
     internal CouncilAnswer Ask(CouncilRequest request, CancellationToken cancellation)
-    {
-        CouncilAnswer answer = AskOnce(request, cancellation);
-        if (!answer.IsUnreadable || request is GetSiloFacts or GetClock)
-            return answer;
-        if (request is Describe { WithFleet: true } newest)
-            return Ask(newest with { OmitsFleet = true }, cancellation);
-        if (request is Describe { WithProblems: true } describe)
-            return Ask(describe with { OmitsProblems = true }, cancellation);
-        IPEndPoint refusing = Address;
-        CouncilAnswer released = AskOnce(request.ReleasedForm ?? new Describe { WithDetails = false }, cancellation);
-        if (!Address.Equals(refusing))
-            answer = AskOnce(request, cancellation);
-        if (!answer.IsUnreadable)
-            return answer;
-        return request.ReleasedForm is not null
-            ? released
-            : answer with
-            {
-                Message =
-                    $"the council's leader at {Address} does not understand this request: it runs an older "
-                    + $"version of RUM. Upgrade every silo to {FeatureLevel.ProductVersion} first",
-            };
-    }
-
-    private CouncilAnswer AskOnce(CouncilRequest request, CancellationToken cancellation)
     {
         byte[] buffer = new byte[RequestCodec.BytesMax];
         int length = RequestCodec.Encode(buffer, request);

@@ -1,6 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
+using Rum.Silo.Paxos;
 
 namespace Rum.Silo.Council;
 

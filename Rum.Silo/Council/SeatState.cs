@@ -1,8 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
 using Rum.Core.Sessions;
+using Rum.Silo.Paxos;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Usage;
 
 namespace Rum.Silo.Council;

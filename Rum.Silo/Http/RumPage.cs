@@ -8,6 +8,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
 using Rum.Silo.Reporting;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Silo.Http;
 

@@ -38,7 +38,7 @@ internal static class RecoveryReports
             status.Fallback.Id == 0 ? null : status.Fallback.TimeMs
         )
         {
-            SnapshotProblems = status.SnapshotProblems ?? [],
+            SnapshotProblems = status.SnapshotProblems,
         };
 
     /// <summary>A line for each state in which there are lost segments: the cause, and the next step.</summary>

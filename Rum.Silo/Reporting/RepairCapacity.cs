@@ -43,8 +43,7 @@ internal sealed class RepairCapacity
         return false;
     }
 
-    private long Sparse(MemberStatus silo) =>
-        _status.Details?.Silos.GetValueOrDefault(silo.Member.Id)?.SparseBytes ?? 0;
+    private long Sparse(MemberStatus silo) => _status.Details.Silos.GetValueOrDefault(silo.Member.Id)?.SparseBytes ?? 0;
 
     // While no copy is missing, a shard that the silo receives is moving, and its sender is charged for it too.
     private long Needed(MemberStatus silo)

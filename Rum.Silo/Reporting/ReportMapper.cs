@@ -51,10 +51,10 @@ internal static class ReportMapper
             new Survival(status).Describe(),
             [
                 .. status.Members.Select(member =>
-                    Report(member, status.Details?.Silos.GetValueOrDefault(member.Member.Id)) with
+                    Report(member, status.Details.Silos.GetValueOrDefault(member.Member.Id)) with
                     {
                         SlowMs = member is { SilentMs: 0, ShardsInUse: > 0 }
-                            ? status.Details?.Slow.GetValueOrDefault(member.Member.Id) ?? 0
+                            ? status.Details.Slow.GetValueOrDefault(member.Member.Id)
                             : 0,
                     }
                 ),
@@ -73,8 +73,8 @@ internal static class ReportMapper
                     Report(tenant.Used)
                 )),
             ],
-            Recovery = status.Details?.Recovery is { } recovery ? RecoveryReports.Of(recovery) : null,
-            Plane = status.Details is { } details ? PlaneReports.Of(details) : null,
+            Recovery = status.Details.Recovery is { } recovery ? RecoveryReports.Of(recovery) : null,
+            Plane = PlaneReports.Of(status.Details),
             Warnings = [.. new Survival(status).Warnings()],
             RootKeys = ReportsOf(status).Select(static facts => facts.RootKeys).DefaultIfEmpty().Max(),
             OldKeyUsers =
@@ -218,7 +218,7 @@ internal static class ReportMapper
     private static IEnumerable<SiloFacts> ReportsOf(ClusterStatus status) =>
         status
             .Members.Where(static silo => silo.Member.State != MemberState.Left && silo.SilentMs == 0)
-            .Select(silo => status.Details?.Silos.GetValueOrDefault(silo.Member.Id))
+            .Select(silo => status.Details.Silos.GetValueOrDefault(silo.Member.Id))
             .OfType<SiloFacts>();
 
     private static long Counter(LocalReport local, string name) =>

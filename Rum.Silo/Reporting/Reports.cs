@@ -39,10 +39,10 @@ internal sealed record ClusterReport(
     /// <summary>What makes the cluster less safe than it seems, though nothing has failed.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
-    /// <summary>Lost and recovered segments; null for a tenant's key, and while the leader runs version 0.1.</summary>
+    /// <summary>Lost and recovered segments; null for a tenant's key.</summary>
     public RecoveryReport? Recovery { get; init; }
 
-    /// <summary>The cluster's control plane; null while the leader runs version 0.1.</summary>
+    /// <summary>The cluster's control plane.</summary>
     public PlaneReport? Plane { get; init; }
 
     /// <summary>The silos that count in the totals.</summary>

@@ -28,9 +28,9 @@ internal sealed class Survival
         ];
         _voting.IntersectWith(
             _up.Select(static it => it.Member.Id)
-                .Where(silo => status.Details?.Silos.GetValueOrDefault(silo) is not { Stopping: true })
+                .Where(silo => status.Details.Silos.GetValueOrDefault(silo) is not { Stopping: true })
         );
-        _critical = [.. status.Details?.Risks.Silos ?? []];
+        _critical = [.. status.Details.Risks.Silos];
     }
 
     /// <summary>What losing a silo would cost now; empty if nothing but time.</summary>
@@ -73,20 +73,7 @@ internal sealed class Survival
     /// <summary>What makes the cluster less safe than it seems.</summary>
     public IEnumerable<string> Warnings()
     {
-        // Running silos of another version are reported as a problem; the version of these is not known.
-        string[] absent =
-        [
-            .. from silo in _status.Members
-            where _status.Details is { Level: FeatureLevel.Released }
-            where silo.IsUnresponsive || silo.Member is { State: MemberState.Left, Council: true }
-            select silo.Member.Name,
-        ];
-        if (absent.Length > 0)
-        {
-            yield return "the upgrade to RUM 0.2 is not complete until these silos have started with it, or have been "
-                + $"drained or replaced: {string.Join(", ", absent.Take(NamesMax))}";
-        }
-        int colocated = _status.Details?.Risks.ColocatedShards ?? 0;
+        int colocated = _status.Details.Risks.ColocatedShards;
         Member[] storing = [.. _offering.Select(static it => it.Member)];
         if (storing.Length > 1 && storing.All(it => it.Machine == storing[0].Machine))
         {
@@ -97,7 +84,7 @@ internal sealed class Survival
         else if (colocated > 0)
         {
             yield return $"{colocated} shards in use have all their copies on the same machine. They move apart when "
-                + "every silo runs RUM 0.2 and another machine has capacity, unless they are pinned to silos.";
+                + "another machine has capacity, unless they are pinned to silos.";
         }
     }
 
@@ -108,12 +95,7 @@ internal sealed class Survival
                 : "every silo is the only one that offers memory, or is needed for the quorum"
             : "every silo holds the only copy of some pages, or is needed for the quorum";
 
-    // A 0.1 leader counts copies on silos that it misses but has not marked dead yet.
-    private bool MayLosePages(MemberStatus silo) =>
-        _status.Details is not null
-            ? _critical.Contains(silo.Member.Id)
-            : silo.ShardsInUse > 0
-                && _status.Members.Any(it => it.IsUnresponsive && it.Member.State != MemberState.Silent && it != silo);
+    private bool MayLosePages(MemberStatus silo) => _critical.Contains(silo.Member.Id);
 
     private bool KeepsQuorum(IEnumerable<MemberStatus> lost) =>
         _voting.Count - lost.Count(silo => _voting.Contains(silo.Member.Id)) > _voters / 2;
@@ -143,21 +125,16 @@ internal sealed class Survival
             + (needed.Length > NamesMax ? $", or of {needed.Length - NamesMax} more machines" : "");
     }
 
-    // A 0.1 leader does not report which silos share shards.
     private bool CanBeSpared(MemberStatus[] machine) =>
         machine.All(silo => CostOfEnd(silo).Length == 0)
         && KeepsQuorum(machine)
         && KeepsMemory(machine)
-        && (
-            _status.Details is { Risks.Machines: var critical }
-                ? !machine.Any(silo => critical.Contains(silo.Member.Id))
-                : machine.Count(static silo => silo.ShardsInUse > 0) < 2
-        );
+        && !machine.Any(silo => _status.Details.Risks.Machines.Contains(silo.Member.Id));
 
     private string Racks()
     {
         ILookup<string, MemberStatus> racks = _up.ToLookup(static it => it.Member.Label);
-        if (_status.Details?.Risks.Racks is null || (racks.Count < 2 && !_status.AcrossRacks))
+        if (racks.Count < 2 && !_status.AcrossRacks)
             return "";
         string[] needed =
         [
@@ -170,9 +147,7 @@ internal sealed class Survival
     }
 
     private string CostOfRack(MemberStatus[] rack) =>
-        rack.Any(it =>
-            it.Alone > 0 || MayLosePages(it) || _status.Details?.Risks.Racks?.Contains(it.Member.Id) != false
-        )
+        rack.Any(it => it.Alone > 0 || MayLosePages(it) || _status.Details.Risks.Racks.Contains(it.Member.Id))
             ? "only copies"
         : !KeepsQuorum(rack) ? "quorum"
         : KeepsMemory(rack) ? ""

@@ -39,7 +39,7 @@ internal sealed class LastSnapshot(
         TimeFor(
             status
                 .Members.Select(it =>
-                    it.Charged + (status.Details?.Silos.GetValueOrDefault(it.Member.Id)?.SparseBytes ?? 0)
+                    it.Charged + (status.Details.Silos.GetValueOrDefault(it.Member.Id)?.SparseBytes ?? 0)
                 )
                 .DefaultIfEmpty()
                 .Max()
@@ -90,12 +90,10 @@ internal sealed class LastSnapshot(
         return _made || await keeper.MakeAsync(NextName(), patience);
     }
 
-    // Null while any silo is older than 0.3, or if this one is no longer a member.
+    // Null if this silo is no longer a member.
     private async Task<WritePauseAnswer?> PauseAsync(CancellationToken patience)
     {
-        var begin = new CommandRequest(default, new BeginStop(self, MissingSilos.None));
-        CouncilAnswer answer = await council.AskAsync(begin, patience);
-        if (answer.Error == RumError.InvalidArgument || Expect<CommandAnswer>(answer).Result.Error != RumError.None)
+        if (await council.DecideAsync(new BeginStop(self, MissingSilos.None), patience) is not { Error: RumError.None })
             return null;
         membership.News();
         return Expect<WritePauseAnswer>(await council.AskAsync(new GetWritePause(ulong.MaxValue, 0), patience));

@@ -2,6 +2,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Control;
 using Rum.Silo.Council;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Silo.Snapshots;
 
@@ -69,14 +70,6 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
     public async Task<ClusterView?> ViewAsync(ulong newerThan, CancellationToken stop) =>
         (await council.AskAsync(new GetView(newerThan), stop) as ViewAnswer)?.View;
 
-    public async Task<int> FeatureLevelAsync(CancellationToken stop)
-    {
-        CouncilAnswer answer = await council.AskAsync(new Describe(), stop);
-        return answer is StatusAnswer it
-            ? it.Status.Details?.Level ?? FeatureLevel.Released
-            : throw new CouncilRefusedException(answer.Error, answer.Message);
-    }
-
     public async Task<Result> DecideAsync(Command command, CancellationToken stop) =>
         Check(await AskAsync(command, stop));
 
@@ -114,7 +107,7 @@ internal sealed class RestoreSession(ICouncil council, Action<string> notice)
             RecoveryStatus? recovery = (await council.AskAsync(new Describe(), stop) as StatusAnswer)
                 ?.Status
                 .Details
-                ?.Recovery;
+                .Recovery;
             if (recovery is null || !(planned ? recovery.IsRunning : recovery.Percent >= 0))
                 return;
             if (round % 20 == 0)

@@ -18,8 +18,6 @@ internal readonly record struct LostExtent(UInt128 Key, long Extent);
 /// </summary>
 internal sealed partial class Restorer
 {
-    private const string ClosesAll = "until every silo runs RUM 0.3, replacing segments closes all sessions";
-
     private readonly IRestoreSource _source;
     private readonly ICouncil _council;
     private readonly Action<string> _notice;
@@ -68,19 +66,9 @@ internal sealed partial class Restorer
         using IRestoreSource source = _source;
         // Before the long check of the files, so that a cluster that does not answer is reported at once.
         await CurrentViewAsync(stop);
-        int level = await _session.FeatureLevelAsync(stop);
-        bool closesAll = replacing != Replacing.Nothing && level < FeatureLevel.V03;
-        if (closesAll && Scope.IsPartial)
-            throw new IOException($"{ClosesAll}. Nothing was changed. Finish the upgrade, or delete them first");
-        if (closesAll)
-            _notice(ClosesAll);
         await Task.Run(() => Prepare(stop), stop);
-        if (level < FeatureLevel.V03 && TagCodec.HasTags(source.Header.Segments))
-            _notice("until every silo runs RUM 0.3, segments are listed by key; programs still find them by name");
         await _session.AwaitRecoveryAsync(planned: replacing != Replacing.First, stop);
-        await _tenants.PlanAsync(Scope, source.Header, level, stop);
-        if (replacing == Replacing.First && closesAll)
-            await CloseAllAndFreeOldAsync(stop);
+        await _tenants.PlanAsync(Scope, source.Header, stop);
         await _session.OpenAsync(stop);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, _session.Ended);
         Task reports = _session.ReportAsync(() => (byte)(_made.Count == 0 ? 0 : Percent(source.Progress)));
@@ -91,7 +79,7 @@ internal sealed partial class Restorer
                 new OpenRestore(_session.Id, source.Header.Name, now, replacing != Replacing.Nothing),
                 ended.Token
             );
-            if (replacing == Replacing.First && !closesAll)
+            if (replacing == Replacing.First)
                 await FreeOldAsync(ended.Token);
             await MakeSegmentsAsync(replacing, ended.Token);
             // As early as possible, so that revoked keys cannot reach the pages.
@@ -142,15 +130,6 @@ internal sealed partial class Restorer
         foreach ((SnapshotSegment segment, _) in Segments)
             if (await FindOldAsync(segment, stop) is { } old)
                 await _session.DecideAsync(new FreeForRestore(_session.Id, old.Id), stop);
-    }
-
-    private async Task CloseAllAndFreeOldAsync(CancellationToken stop)
-    {
-        await _session.DecideAsync(new BeginRestore(GiveUp: true, (await CurrentViewAsync(stop)).Restores), stop);
-        // A segment that a program has opened again in the meantime is replaced at the commit.
-        foreach ((SnapshotSegment segment, _) in Segments)
-            if (await FindOldAsync(segment, stop) is { } old)
-                await _council.AskAsync(new CommandRequest(default, new Free(default, old.Id, default)), stop);
     }
 
     // The segment whose place a restored one takes. Another tenant may use the same name for its own.

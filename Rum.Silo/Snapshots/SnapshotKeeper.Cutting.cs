@@ -6,6 +6,7 @@ using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Frames;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Server;
+using Rum.Silo.Council;
 
 namespace Rum.Silo.Snapshots;
 
@@ -33,8 +34,8 @@ internal sealed partial class SnapshotKeeper
             deputy is null
             || (!council.LeadsHere && deputy.Id != membership.Id)
             || !members.Any(static it => it is { Council: true, Capacity: 0 })
-            || await council.AskAsync(new Describe(), stop)
-                is not StatusAnswer { Status: { Details.Level: >= FeatureLevel.V04 } status }
+            || await council.AskAsync(new Describe { WithDetails = false }, stop)
+                is not StatusAnswer { Status: var status }
         )
             return council.LeadsHere;
         SiloId? leader = status.Council.FirstOrDefault(static it => it.Leads)?.Seat.Silo;
@@ -60,7 +61,7 @@ internal sealed partial class SnapshotKeeper
             );
             if (failure is null)
             {
-                Result decided = await DecideAsync(
+                Result decided = await council.DecideAsync(
                     new CutSnapshot(snapshot.Id, cut, asOf, map.Decree, (uint)(heldNs / 1000)),
                     stop
                 );
@@ -86,7 +87,7 @@ internal sealed partial class SnapshotKeeper
         if (!await CoordinatesAsync(stop))
             return;
         LogFailed(snapshot.Name, why);
-        await DecideAsync(
+        await council.DecideAsync(
             new FailSnapshot(
                 snapshot.Id,
                 $"the silos found no common snapshot point in {TriesMax} attempts; the last one: {why}"
@@ -139,7 +140,7 @@ internal sealed partial class SnapshotKeeper
         // The council is asked before the hold, because its quorum may be far away. It refuses the point if a named
         // segment has changed since this answer.
         if (contended)
-            await TryDecideAsync(new HoldNamedSegments(), stop);
+            await council.DecideAsync(new HoldNamedSegments(), stop);
         if (
             await council.AskAsync(new ListSnapshots(), stop) is not SnapshotsAnswer { Decree: var asOf } list
             || !list.Snapshots.Any(it => it.Id == snapshot && it.State == SnapshotState.Cutting)

@@ -43,7 +43,7 @@ internal sealed partial class SnapshotKeeper
         }
         if (_part.Saved is { } saved)
         {
-            Result told = await DecideAsync(saved, stop);
+            Result told = await council.DecideAsync(saved, stop);
             if (told.Error == RumError.None)
                 return;
             LogFailed(snapshot.Name, told.Message);
@@ -51,7 +51,7 @@ internal sealed partial class SnapshotKeeper
         }
         if (_diskFailure.Cut == snapshot.Cut && await ReportDiskFailureAsync(snapshot, stop))
             return;
-        await DecideAsync(
+        await council.DecideAsync(
             new FailSnapshot(
                 snapshot.Id,
                 $"silo {view.Members.FirstOrDefault(member => member.Id == membership.Id)?.Name}: {_part.Failure}"
@@ -67,22 +67,18 @@ internal sealed partial class SnapshotKeeper
         return (null, failure);
     }
 
-    // False while any silo is older than 0.3: then the whole snapshot fails.
     private async Task<bool> ReportDiskFailureAsync(SnapshotInfo snapshot, CancellationToken stop)
     {
         var self = new SiloLife(membership.Id, server.Incarnation);
         // The task that normally reports on the disk may hang in it too.
         if (!_diskFailure.Reported && Shelf is { Watchdog.IsHung: true })
-            await TryDecideAsync(
+            await council.DecideAsync(
                 new ReportSnapshotDisk(self, new(DiskWatchdog.Reason, options.Every > TimeSpan.Zero)),
                 stop
             );
+        var failure = new FailSnapshotPart(snapshot.Id, self, UpkeepCommand.Shorten(_part.Failure));
         return _diskFailure.Reported =
-            _diskFailure.Reported
-            || await TryDecideAsync(
-                new FailSnapshotPart(snapshot.Id, self, UpkeepCommand.Shorten(_part.Failure)),
-                stop
-            );
+            _diskFailure.Reported || await council.DecideAsync(failure, stop) is { Error: RumError.None };
     }
 
     private async Task<(SavedSnapshot? Written, string Failure)> WriteAsync(
@@ -92,19 +88,16 @@ internal sealed partial class SnapshotKeeper
         CancellationToken stop
     )
     {
-        // A leader of version 0.1 does not know this request.
-        CouncilAnswer extras = await council.AskAsync(new GetSnapshotExtras(snapshot.Id), stop);
-        if (extras.Error is not (RumError.None or RumError.InvalidArgument))
-            return (null, extras.Message);
-        if (_saved.Generation != view.Generation || extras is SnapshotExtrasAnswer { IsFull: true })
+        CouncilAnswer asked = await council.AskAsync(new GetSnapshotExtras(snapshot.Id), stop);
+        if (asked is not SnapshotExtrasAnswer extras)
+            return (null, asked.Message);
+        if (_saved.Generation != view.Generation || extras.IsFull)
             _saved = (view.Generation, null);
         PartSaver saver = _saved.Saver ??= new PartSaver(Shelf!);
 
         // With a known list, the only answer has just the shards.
         var fetched = new List<SnapshotSegment>();
-        IReadOnlyList<SnapshotSegment> segments = saver.SegmentsSince(
-            (extras as SnapshotExtrasAnswer)?.SameSegmentsSince ?? 0
-        ) ?? fetched;
+        IReadOnlyList<SnapshotSegment> segments = saver.SegmentsSince(extras.SameSegmentsSince) ?? fetched;
         SnapshotDutyAnswer duty;
         do
         {
@@ -133,7 +126,7 @@ internal sealed partial class SnapshotKeeper
             view.FrameGeneration
         )
         {
-            Extras = extras is SnapshotExtrasAnswer it ? new(it.Unsaved, it.Tenants) : SnapshotExtras.None,
+            Extras = new(extras.Unsaved, extras.Tenants),
         };
 
         string path = SnapshotFiles.PathOf(directory, view, snapshot.Id);

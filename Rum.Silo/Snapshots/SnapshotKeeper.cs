@@ -128,7 +128,7 @@ internal sealed partial class SnapshotKeeper(
                 return false;
             if (
                 later.Length == 0
-                && (await DecideAsync(begin, patience)).Error is not (RumError.None or RumError.Pending)
+                && (await council.DecideAsync(begin, patience)).Error is not (RumError.None or RumError.Pending)
             )
                 return false;
         }
@@ -191,7 +191,7 @@ internal sealed partial class SnapshotKeeper(
         if (old.Length == 0 || await council.AskAsync(new GetRetention(), stop) is not RetentionAnswer retention)
             return;
         foreach (SnapshotInfo snapshot in old.Where(it => !retention.Kept.Contains(it.Id)))
-            await DecideAsync(new DeleteSnapshot(snapshot.Id), stop);
+            await council.DecideAsync(new DeleteSnapshot(snapshot.Id), stop);
 
         IEnumerable<SnapshotInfo> Beyond(string prefix) =>
             all.Where(it => it.State == SnapshotState.Complete && IsNamedBySilo(it.Name, prefix))
@@ -216,7 +216,7 @@ internal sealed partial class SnapshotKeeper(
         if (await council.AskAsync(new Describe(), stop) is StatusAnswer { Status.Details.Recovery.Percent: >= 0 })
             return TroublePause;
         string name = AutoPrefix + now.ToString(NameTime, CultureInfo.InvariantCulture);
-        Result begun = await DecideAsync(new BeginSnapshot(name, nowMs), stop);
+        Result begun = await council.DecideAsync(new BeginSnapshot(name, nowMs), stop);
         if (begun.Error is RumError.None or RumError.Pending)
             return BusyPause;
         Troubled(begun.Message);
@@ -228,23 +228,6 @@ internal sealed partial class SnapshotKeeper(
         CouncilAnswer answer = await council.AskAsync(new ListSnapshots(), stop);
         return answer is SnapshotsAnswer list
             ? list.Snapshots
-            : throw new CouncilRefusedException(answer.Error, answer.Message);
-    }
-
-    private async Task<Result> DecideAsync(Command command, CancellationToken stop)
-    {
-        CouncilAnswer answer = await council.AskAsync(new CommandRequest(default, command), stop);
-        return answer is CommandAnswer decided
-            ? decided.Result
-            : throw new CouncilRefusedException(answer.Error, answer.Message);
-    }
-
-    // False if it was refused, as it is while any silo is older than 0.3.
-    private async Task<bool> TryDecideAsync(UpkeepCommand command, CancellationToken stop)
-    {
-        CouncilAnswer answer = await council.AskAsync(new CommandRequest(default, command), stop);
-        return answer is CommandAnswer or { Error: RumError.InvalidArgument }
-            ? answer is CommandAnswer { Result.Error: RumError.None }
             : throw new CouncilRefusedException(answer.Error, answer.Message);
     }
 

@@ -22,13 +22,11 @@ internal sealed class TenantImport(ICouncil council, RestoreSession session)
     public KeyOwner OwnerOf(SnapshotSegment segment) =>
         _planned.GetValueOrDefault(RestoreScope.OwnerOf(segment))?.Number ?? RestoreScope.OwnerOf(segment);
 
-    public async Task PlanAsync(RestoreScope scope, SnapshotHeader header, int level, CancellationToken stop)
+    public async Task PlanAsync(RestoreScope scope, SnapshotHeader header, CancellationToken stop)
     {
         Dictionary<KeyOwner, TenantEntry> saved = scope.TenantsOf(header);
         if (saved.Count == 0)
             return;
-        if (level < FeatureLevel.V02)
-            throw new IOException("restoring tenants needs RUM 0.2 on every silo; finish the upgrade first");
         Dictionary<string, KeyOwner> known = await ListAsync(stop);
         HashSet<KeyOwner> taken =
         [

@@ -22,7 +22,7 @@ internal static class BatchCodec
         var to = new SpanWriter(buffer);
         to.U32(0);
         for (taken = 0; taken < Math.Min(max, proposals.Count) && to.Length < BytesEnough; taken++)
-            CommandCodec.Write(ref to, proposals[taken]);
+            to.Put(proposals[taken], CommandRows.Proposal);
         Invariant.Check(!to.Overflowed);
         var count = new SpanWriter(buffer);
         count.U32((uint)taken);
@@ -41,7 +41,7 @@ internal static class BatchCodec
         var proposals = new List<Proposal>(count);
         for (int i = 0; i < count && !from.Failed; i++)
         {
-            if (CommandCodec.ReadProposal(ref from) is { } proposal)
+            if (from.Get(CommandRows.Proposal) is { } proposal)
                 proposals.Add(proposal);
             else
                 from.Fail();

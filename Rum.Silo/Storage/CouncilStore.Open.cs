@@ -1,9 +1,10 @@
 using System.Security.Cryptography;
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
 using Rum.Core.Wire;
 using Rum.Silo.Council;
+using Rum.Silo.Paxos;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Silo.Storage;
 

@@ -1,8 +1,8 @@
 using Microsoft.Win32.SafeHandles;
 using Rum.Core;
-using Rum.Core.Paxos;
 using Rum.Core.Wire;
 using Rum.FastPath.Linux;
+using Rum.Silo.Paxos;
 
 namespace Rum.Silo.Storage;
 

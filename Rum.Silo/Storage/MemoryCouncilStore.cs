@@ -1,5 +1,5 @@
 using Rum.Core.Council;
-using Rum.Core.Paxos;
+using Rum.Silo.Paxos;
 
 namespace Rum.Silo.Storage;
 

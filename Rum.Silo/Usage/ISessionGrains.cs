@@ -5,9 +5,6 @@ namespace Rum.Silo.Usage;
 /// <summary>The cluster's session grains, as the leader sees them. Any thread.</summary>
 internal interface ISessionGrains
 {
-    /// <summary>False while a silo before 0.4 runs Orleans, because its grains take no heartbeats.</summary>
-    bool HostLifecycles { get; }
-
     /// <summary>The latest statistics, without history. Silos that do not answer in time are left out.</summary>
     Task<IReadOnlyDictionary<SessionId, WatchedProgram>> ReadAsync();
 

@@ -13,7 +13,7 @@ namespace Rum.Silo.Usage;
 internal sealed class ProgramTrack
 {
     public const int BytesMax =
-        UsageCodec.StatusBytesMax + 9 + 1 + (RecentMax * UsageCodec.TotalsBytesMax) + 1 + (PointsMax * 3 * 5);
+        Shapes.ProgramBytesMax + 9 + 1 + (RecentMax * Shapes.TotalsBytesMax) + 1 + (PointsMax * 3 * 5);
 
     private const int PointsMax = (HistorySeconds * 1000 / StepMs) + 1;
     private const int StepMs = 3000;
@@ -42,17 +42,20 @@ internal sealed class ProgramTrack
     /// <summary>The last five minutes, oldest first.</summary>
     public PagingPoint[] History { get; }
 
+    private static Shape<PagingPoint> Point =>
+        (ref f, it) => new((int)f.Count(it.Second), (int)f.Count(it.FaultsPerSecond), (int)f.Count(it.WaitPercent));
+
     /// <summary>Null if the bytes are not a track.</summary>
     public static ProgramTrack? Read(ref SpanReader from, long nowNs)
     {
-        ProgramStatus status = UsageCodec.ReadStatus(ref from);
-        long heardNs = nowNs - UsageCodec.ReadCount(ref from);
+        ProgramStatus status = from.Get(Shapes.Program);
+        long heardNs = nowNs - from.Get(Shapes.Count);
         var recent = new ProgramTotals[from.UpTo(RecentMax)];
         for (int i = 0; i < recent.Length; i++)
-            recent[i] = UsageCodec.ReadTotals(ref from);
+            recent[i] = from.Get(Shapes.Totals);
         var history = new PagingPoint[from.UpTo(PointsMax)];
         for (int i = 0; i < history.Length; i++)
-            history[i] = new PagingPoint((int)from.Var(), (int)from.Var(), (int)from.Var());
+            history[i] = from.Get(Point);
         return from.Failed || recent.Length == 0 ? null : new ProgramTrack(status, heardNs, recent, history);
     }
 
@@ -72,15 +75,15 @@ internal sealed class ProgramTrack
 
     public void Write(ref SpanWriter to, bool withHistory, long nowNs)
     {
-        UsageCodec.Write(ref to, _status);
-        UsageCodec.Write(ref to, nowNs - _heardNs);
+        to.Put(_status, Shapes.Program);
+        to.Put(nowNs - _heardNs, Shapes.Count);
         to.U8((byte)_recent.Length);
         foreach (ProgramTotals totals in _recent)
-            UsageCodec.Write(ref to, totals);
+            to.Put(totals, Shapes.Totals);
         PagingPoint[] history = withHistory ? History : [];
         to.U8((byte)history.Length);
         foreach (PagingPoint point in history)
-            UsageCodec.Write(ref to, point.Second, point.FaultsPerSecond, point.WaitPercent);
+            to.Put(point, Point);
     }
 
     /// <summary>The newer of two tracks of one program, with the history of both.</summary>

@@ -25,10 +25,10 @@ internal sealed record UsageReport(
     IReadOnlyList<UsageEvent> Events
 )
 {
-    /// <summary>What failures affect, the worst first; null from a leader before 0.4.</summary>
+    /// <summary>What failures affect, the worst first.</summary>
     public IReadOnlyList<Impact>? Affected { get; init; }
 
-    /// <summary>Null if the leader refused, as one before 0.3 does.</summary>
+    /// <summary>Null if the leader refused.</summary>
     public static UsageReport? Of(CouncilAnswer? answer) =>
         answer is UsageAnswer it ? JsonSerializer.Deserialize(it.Json, UsageJson.Default.UsageReport) : null;
 }

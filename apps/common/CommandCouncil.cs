@@ -172,11 +172,9 @@ internal sealed class CommandCouncil : IDisposable
             ? answer.Sessions.ToDictionary(static silent => silent.Session.Value)
             : [];
 
-    /// <summary>Who holds the memory; null if the leader runs a version before 0.3.</summary>
-    public async Task<UsageReport?> UsageAsync(GetUsage request) =>
-        await AskAnyAsync(request) is { Error: not RumError.InvalidArgument } answer
-            ? UsageReport.Of(Checked<UsageAnswer>(answer))
-            : null;
+    /// <summary>Who holds the memory.</summary>
+    public async Task<UsageReport> UsageAsync(GetUsage request) =>
+        UsageReport.Of(await AskAsync<UsageAnswer>(request))!;
 
     public void Dispose() => _council.Dispose();
 

@@ -1,5 +1,5 @@
-using System.ComponentModel;
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 
 namespace Rum.Cli;
 
@@ -9,14 +9,12 @@ internal sealed class SiloProcess
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
 
     private readonly Process _process;
-    private readonly OrphanReaper _reaper;
 
     private SiloProcess(string name, string http, Process process)
     {
         Name = name;
         Http = http;
         _process = process;
-        _reaper = OrphanReaper.Of(process);
     }
 
     public string Name { get; }
@@ -32,13 +30,13 @@ internal sealed class SiloProcess
         // Under "dotnet rum.dll" the process is dotnet; under its own host it is rum.
         Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet"
             ? [Environment.ProcessPath!, Path.Combine(AppContext.BaseDirectory, "rum.dll")]
-            : [Environment.ProcessPath!];
+            : [Path.Combine(AppContext.BaseDirectory, "rum")];
 
     /// <summary><paramref name="wrapper"/>: a command that replaces itself by the silo's, such as nsenter.</summary>
     public static SiloProcess Start(string name, string http, IReadOnlyList<string> arguments, string[]? wrapper = null)
     {
         string[] command = [.. wrapper ?? [], .. Self, .. arguments];
-        var start = new ProcessStartInfo(command[0], command[1..]) { UseShellExecute = false };
+        var start = new ProcessStartInfo(command[0], command[1..]) { KillOnParentExit = true };
         // Settings of the caller's silo must not leak into these.
         foreach (
             string variable in start
@@ -61,8 +59,7 @@ internal sealed class SiloProcess
     {
         if (!_process.HasExited)
         {
-            if (!Signals.Send(_process, Signals.Terminate) && !_process.HasExited)
-                throw new Win32Exception();
+            _process.Signal(PosixSignal.SIGTERM);
             using var patience = new CancellationTokenSource(StopPatience);
             try
             {
@@ -74,7 +71,6 @@ internal sealed class SiloProcess
                 _process.Kill();
             }
         }
-        _reaper.Dispose();
         _process.Dispose();
     }
 }

@@ -58,10 +58,7 @@ internal sealed class RoomWatch : IAsyncDisposable
             try
             {
                 if (await _council.AskAsync(new Describe(), _stop.Token) is StatusAnswer answer)
-                    Look(
-                        SiloUse.AddTo(ReportMapper.Report(answer.Status)),
-                        answer.Status.Details?.Level >= FeatureLevel.V03
-                    );
+                    Look(SiloUse.AddTo(ReportMapper.Report(answer.Status)));
             }
             catch (Exception e) when (e is CouncilUnreachableException or OperationCanceledException)
             {
@@ -72,7 +69,7 @@ internal sealed class RoomWatch : IAsyncDisposable
         }
     }
 
-    private void Look(ClusterReport cluster, bool shardsMove)
+    private void Look(ClusterReport cluster)
     {
         long[] free =
         [
@@ -92,7 +89,7 @@ internal sealed class RoomWatch : IAsyncDisposable
         long spare = Usable(free, copies),
             all = checkpoint + (Math.Max(0, _sumBefore - free.Sum()) / copies * (_isNear ? 4 : 1));
         (_freeBefore, _sumBefore) = (least, free.Sum());
-        if (shardsMove && spare - all > least - needed)
+        if (spare - all > least - needed)
             (least, needed) = (spare, all);
         _isNear = least < 4 * needed;
         _room.Look(least, needed);

@@ -57,7 +57,7 @@ internal static class RumCommand
             DiskCommands.Build(),
             SwapCommands.Build(),
             DemoCommand.Build(),
-            BenchCommands.Build(),
+            ClusterBench.Build(),
             DpdkCommands.Build(),
             AgentCommand.Build(),
             KubernetesCommands.Build(),

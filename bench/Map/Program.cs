@@ -1,4 +1,4 @@
-// The distributed cache and the grain storage on RUM and on Redis, by turns. rum bench starts it with
+// The distributed cache and the grain storage on RUM and on Redis, by turns. rum-bench starts it with
 //   --map ENDPOINT --redis ENDPOINT (--port ORLEANS_PORT | --eviction true)
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.StackExchangeRedis;

@@ -1,7 +1,7 @@
 namespace Rum.Bench;
 
 /// <summary>
-/// Everything that <c>rum bench</c> measures, in the order in which it is measured: floors, RUM, its calls, peers,
+/// Everything that <c>rum-bench</c> measures, in the order in which it is measured: floors, RUM, its calls, peers,
 /// curves.
 /// </summary>
 internal static class BenchCatalog

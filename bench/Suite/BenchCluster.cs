@@ -178,6 +178,6 @@ internal sealed class BenchCluster : IDisposable
 
     private bool RunsItsPlane(ClusterStatus status, MemberStatus silo) =>
         silo.SilentMs == 0
-        && status.Details?.Silos.GetValueOrDefault(silo.Member.Id)?.Plane is { Trouble.Length: 0 } plane
+        && status.Details.Silos.GetValueOrDefault(silo.Member.Id)?.Plane is { Trouble.Length: 0 } plane
         && (plane.Running.PlaneName == "static" || plane.ActiveSilos == Count);
 }

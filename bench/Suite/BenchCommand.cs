@@ -5,7 +5,7 @@ using Rum.Bench.Charts;
 
 namespace Rum.Bench;
 
-/// <summary><c>rum bench</c>: floors, RUM and peers in one run.</summary>
+/// <summary><c>rum-bench</c>: floors, RUM and peers in one run.</summary>
 internal sealed class BenchCommand
 {
     // of a minute: the rest is the last step's, and the servers' end
@@ -49,7 +49,7 @@ internal sealed class BenchCommand
         if (Names.Unknown(BenchCatalog.Steps).ToList() is { Count: > 0 } unknown)
         {
             Console.Error.WriteLine(
-                $"rum bench: there is no benchmark named {string.Join(" or ", unknown)}; the groups are "
+                $"rum-bench: there is no benchmark named {string.Join(" or ", unknown)}; the groups are "
                     + string.Join(
                         ", ",
                         BenchCatalog.Steps.SelectMany(step => step.Names).Select(name => name.Split('.')[0]).Distinct()
@@ -68,7 +68,7 @@ internal sealed class BenchCommand
                 .Distinct()
                 .Select(layout => layout.Name());
             Console.Error.WriteLine(
-                $"rum bench: {string.Join(", ", Names.Asked)} cannot be measured with --layout "
+                $"rum-bench: {string.Join(", ", Names.Asked)} cannot be measured with --layout "
                     + $"{string.Join(" ", Layouts)}, only with {string.Join(" or ", elsewhere)}"
             );
             return ExitCode.Usage;
@@ -77,7 +77,7 @@ internal sealed class BenchCommand
         if (!File.Exists(Path.Combine(OutDirectory, "bin", "bench", "fault")))
         {
             Console.Error.WriteLine(
-                $"rum bench: no benchmark programs in {Path.Combine(OutDirectory, "bin", "bench")}; "
+                $"rum-bench: no benchmark programs in {Path.Combine(OutDirectory, "bin", "bench")}; "
                     + "run `make` first, or name its directory with --out"
             );
             return ExitCode.Failed;

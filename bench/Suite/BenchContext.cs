@@ -144,10 +144,7 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
         string[] pinned = layout.ProgramCpu() is int cpu
             ? ["taskset", "-c", cpu.ToString(CultureInfo.InvariantCulture)]
             : [];
-        return new BenchProgram(
-            [.. at, .. pinned, Path.Combine(outDirectory, "bin", "rum"), .. arguments],
-            environment
-        );
+        return new BenchProgram([.. at, .. pinned, .. CommandOf(arguments)], environment);
     }
 
     /// <summary>
@@ -157,10 +154,16 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     {
         if (_stopped)
             throw new BenchException("stopped");
-        string rum = Path.Combine(outDirectory, "bin", "rum");
+        string[] command = CommandOf(arguments);
         return cpu is int pinned
-            ? BenchLoad.Start("taskset", ["-c", pinned.ToString(CultureInfo.InvariantCulture), rum, .. arguments])
-            : BenchLoad.Start(rum, arguments);
+            ? BenchLoad.Start("taskset", ["-c", pinned.ToString(CultureInfo.InvariantCulture), .. command])
+            : BenchLoad.Start(command[0], command[1..]);
+    }
+
+    private string[] CommandOf(IEnumerable<string> arguments)
+    {
+        string[] words = [.. arguments];
+        return words is ["bench", .. var rest] ? [Server("rum-bench"), .. rest] : [Server("rum"), .. words];
     }
 
     /// <summary>

@@ -126,9 +126,9 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
             name,
             layout.Name(),
             step.Threads,
-            Sample.Median(samples.Select(sample => sample.P50Us)),
-            Sample.Median(samples.Select(sample => sample.P99Us)),
-            Sample.Median(samples.Select(sample => sample.OpsPerSecond)),
+            Median.Of(samples.Select(sample => sample.P50Us)),
+            Median.Of(samples.Select(sample => sample.P99Us)),
+            Median.Of(samples.Select(sample => sample.OpsPerSecond)),
             beside,
             beside is null ? null : step.Of(name),
             samples.Max(sample => sample.StealPct),
@@ -137,9 +137,9 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
             samples.Any(sample => sample.Disturbed)
         );
         if (runs[0][name].Mib is not null)
-            figure.Mib = Sample.Median(runs.Select(run => run[name].Mib ?? 0));
+            figure.Mib = Median.Of(runs.Select(run => run[name].Mib ?? 0));
         if (runs[0][name].Percent is not null)
-            figure.Percent = Sample.Median(runs.Select(run => run[name].Percent ?? 0));
+            figure.Percent = Median.Of(runs.Select(run => run[name].Percent ?? 0));
         return Compared(figure, step, _figures);
     }
 
@@ -161,6 +161,6 @@ internal sealed class BenchRunner(BenchContext context, int repeats, int extraRu
                 )
             );
         }
-        return Sample.Median(ratios);
+        return Median.Of(ratios);
     }
 }

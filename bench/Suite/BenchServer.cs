@@ -131,8 +131,7 @@ internal sealed class BenchServer : IDisposable
             ],
             "driver.vhost" or "driver.packet" =>
             [
-                rum,
-                "bench",
+                Path.Combine(outDirectory, "bin", "rum-bench"),
                 "driver",
                 "--serve",
                 "--dpdk",
@@ -211,7 +210,7 @@ internal sealed class BenchServer : IDisposable
     }
 
     /// <summary>Lets one that polls without end stand still, or go on.</summary>
-    public void Hold(bool still) => _ = Signals.Send(_process, still ? Signals.Stop : Signals.Continue);
+    public void Hold(bool still) => _process.Hold(still);
 
     /// <inheritdoc/>
     public void Dispose()

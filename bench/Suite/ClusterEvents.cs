@@ -11,7 +11,7 @@ namespace Rum.Bench;
 /// </summary>
 internal sealed partial class ClusterEvents : IDisposable
 {
-    private const string Name = "rum bench";
+    private const string Name = "rum-bench";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60),
         LookEvery = TimeSpan.FromMilliseconds(10);
 

@@ -5,11 +5,12 @@ using Rum.Core.Council;
 using Rum.Core.Council.Codec;
 using Rum.Core.Wire;
 using Rum.FastPath.Frames;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Bench;
 
 /// <summary>
-/// <c>rum bench size</c>: what a council of so many silos keeps, decides and tells its clients. The real state machine
+/// <c>rum-bench size</c>: what a council of so many silos keeps, decides and tells its clients. The real state machine
 /// and codecs, and a real client that fetches the view: only times depend on the machine.
 /// </summary>
 internal static class ClusterSize
@@ -148,7 +149,7 @@ internal static class ClusterSize
     private static int Bytes(byte[] buffer, Command command)
     {
         var to = new SpanWriter(buffer);
-        CommandCodec.Write(ref to, new Proposal(new RequestId(command.Speaker, 0, 1), command));
+        to.Put(new Proposal(new RequestId(command.Speaker, 0, 1), command), CommandRows.Proposal);
         return to.Length;
     }
 

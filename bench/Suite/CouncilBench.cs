@@ -41,7 +41,7 @@ internal static class CouncilBench
             await DecideAsync(
                 council,
                 default,
-                new OpenSession(UInt128.CreateTruncating(Random.Shared.NextInt64()) + 1, "", "rum bench", 600_000)
+                new OpenSession(UInt128.CreateTruncating(Random.Shared.NextInt64()) + 1, "", "rum-bench", 600_000)
             );
         var times = new List<double>();
         var run = Stopwatch.StartNew();

@@ -5,7 +5,7 @@ using Rum.Silo.Council;
 
 namespace Rum.Bench;
 
-/// <summary>The second table of <c>rum bench size</c>: the leader's CPU time, against a small cluster's.</summary>
+/// <summary>The second table of <c>rum-bench size</c>: the leader's CPU time, against a small cluster's.</summary>
 internal static class CouncilCost
 {
     private const int BaselineSilos = 5;

@@ -2,8 +2,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Council.Codec;
-using Rum.Core.Paxos;
 using Rum.Silo.Council;
+using Rum.Silo.Paxos;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Storage;
 
 namespace Rum.Bench;

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Rum.Bench;
 
-/// <summary>A measured figure: the median over its runs. One object a line in <c>rum bench --json</c>.</summary>
+/// <summary>A measured figure: the median over its runs. One object a line in <c>rum-bench --json</c>.</summary>
 internal sealed record Figure(
     [property: JsonPropertyName("name")] string Name,
     [property: JsonPropertyName("layout")] string Layout,

@@ -4,7 +4,7 @@ using Rum.Bench.Charts;
 namespace Rum.Bench;
 
 /// <summary>
-/// <c>rum bench report</c>: table and charts of figures that were measured before, by one run or several.
+/// <c>rum-bench report</c>: table and charts of figures that were measured before, by one run or several.
 /// </summary>
 internal static class FigureReport
 {
@@ -26,7 +26,7 @@ internal static class FigureReport
             {
                 throw new CommandFailedException(
                     ExitCode.Failed,
-                    $"{file} has no figures of rum bench --json: {e.Message}"
+                    $"{file} has no figures of rum-bench --json: {e.Message}"
                 );
             }
         }

@@ -67,6 +67,6 @@ internal sealed class LapRunner : IDisposable
     private void Hold(bool still)
     {
         _program.Polling?.Hold(still);
-        _ = Signals.Send(_process, still ? Signals.Stop : Signals.Continue);
+        _process.Hold(still);
     }
 }

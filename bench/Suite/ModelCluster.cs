@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Sessions;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Bench;
 
@@ -69,7 +70,7 @@ internal sealed class ModelCluster : IDisposable
                     throw new BenchException($"silo {silo.Name} was told to drop memory that it did not hold");
             }
         }
-        foreach (SessionId[] batch in _sessions.Chunk(LeaseMark.BatchMax))
+        foreach (SessionId[] batch in _sessions.Chunk(SessionClaim.BatchMax))
             Council.Ask<LeasesAnswer>(new RenewLeases(batch));
     }
 

@@ -53,7 +53,7 @@ internal static class RoundTrip
     {
         var opened = (SessionResult)
             await council.DecideAsync(
-                new OpenSession(UInt128.CreateTruncating(Random.Shared.NextInt64()) + 1, "", "rum bench", SessionMs)
+                new OpenSession(UInt128.CreateTruncating(Random.Shared.NextInt64()) + 1, "", "rum-bench", SessionMs)
             );
         ClusterView view = (await council.AskAsync<ViewAnswer>(new GetView(0))).View!;
         var segments = new SegmentHandle[apart ? copies : 1];

@@ -42,23 +42,15 @@ internal readonly record struct Sample(
     /// </summary>
     public static Sample OfLaps(IReadOnlyList<Sample> laps) =>
         new(
-            Median(laps.Select(lap => lap.P50Us)),
-            Median(laps.Select(lap => lap.P99Us)),
-            Median(laps.Select(lap => lap.OpsPerSecond)),
+            Median.Of(laps.Select(lap => lap.P50Us)),
+            Median.Of(laps.Select(lap => lap.P99Us)),
+            Median.Of(laps.Select(lap => lap.OpsPerSecond)),
             laps.Average(lap => lap.StealPct),
             laps.Average(lap => lap.ForeignPct)
         )
         {
             Laps = laps,
         };
-
-    /// <summary>The middle one, or the mean of the two in the middle.</summary>
-    public static double Median(IEnumerable<double> of)
-    {
-        double[] sorted = [.. of.Order()];
-        int middle = sorted.Length / 2;
-        return sorted.Length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
-    }
 
     /// <summary>Whether the machine was busy with something else.</summary>
     public bool Disturbed => StealPct > MaxStealPct || ForeignPct > MaxForeignPct;

@@ -115,7 +115,7 @@ internal sealed class SwapArea : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or BenchException)
         {
-            Console.Error.WriteLine($"rum bench: {Device} or {_group} could not be removed: {e.Message}");
+            Console.Error.WriteLine($"rum-bench: {Device} or {_group} could not be removed: {e.Message}");
         }
     }
 

@@ -7,6 +7,7 @@ using Rum.FastPath.Drivers.Udp;
 using Rum.FastPath.Server;
 using Rum.Silo.Control;
 using Rum.Silo.Council;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Bench;
 
@@ -29,7 +30,14 @@ internal sealed class ViewFetch(CouncilMachine machine) : ICouncil, IRequestCarr
     public static async Task<double> MeasureAsync(CouncilMachine machine)
     {
         var council = new ViewFetch(machine);
-        using var plane = new ControlPlane(static () => "", council, NullLogger.Instance);
+        using var plane = new ControlPlane(
+            new PlaneState(null, council, NullLogger.Instance),
+            static () => "",
+            NullLogger.Instance
+        )
+        {
+            Map = static () => null,
+        };
         UdpDriver driver = UdpDriver.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         IPEndPoint address = driver.LocalEndPoint;
         var pool = new PagePool(

@@ -138,7 +138,9 @@ public class PublishTests(Silo silo)
         await using RumClient client = await silo.ConnectAsync();
         string[] names =
         [
-            .. Enumerable.Range(0, Core.Council.CouncilMachine.ListMax + 1).Select(it => $"{_name} é{it:D200}"),
+            .. Enumerable
+                .Range(0, Rum.Silo.StateMachine.CouncilMachine.ListMax + 1)
+                .Select(it => $"{_name} é{it:D200}"),
         ];
         await Task.WhenAll(
             names.Select(async it => await (await client.AllocateAsync(1, RumAllocation.Named(it))).DisposeAsync())

@@ -2,9 +2,6 @@
 # Scenarios on a cluster under load.
 
 STALL_MS_MAX=3000
-# The library of 0.1 may learn of a stopped silo only at its next heartbeat, up to 3.3 s later.
-# It then has to find the new leader.
-RELEASED_STALL_MS_MAX=5000
 
 # start_cluster NAMESPACE [MORE-VALUES]
 start_cluster() {
@@ -180,37 +177,22 @@ scenario_capacity() {
     result scale-down-too-far "the alerts' metrics rose; after scaling up, the snapshot brought back every byte"
 }
 
-# Installs 5ae6d45e as its manual says. Its silos resolve names only once, so their pods are replaced until they meet.
-install_release() {
-    local n
-    create_secrets
-    helm install rum "$released/rum-0.1.0.tgz"
-    within 120 "rum-silo-0" kubectl exec rum-silo-0 -- rum cluster init --data /var/lib/rum --copies 2
-    for n in 0 1 2; do
-        kubectl delete pod rum-silo-$n --now
-        within 120 "ready rum-silo-$n" kubectl wait --for condition=Ready pod/rum-silo-$n --timeout 5s
-    done
-    wait_whole 3
-    helm upgrade rum "$released/rum-0.1.0.tgz" --set kvs=true,memory=8G,limit=9Gi --wait
-    # That manual's pod mounts this name, which its chart lacks.
-    kubectl create configmap rum-machines --from-literal machines.csv=rum-silos
-}
-
 scenario_upgrade() {
     local keys
     enter_namespace upgrade
-    install_release
+    helm install rum "$released/rum-0.4.0.tgz" --set image=localhost/rum:0.4.0,kvs=true,memory=8G,limit=9Gi --wait
+    wait_whole 3
+    kubectl exec rum-silo-0 -- rum cluster plane static
     keys=$(secrets)
-    start_load localhost/rum:0.1.0
+    start_load localhost/rum:0.4.0
     mark
     manual '^helm upgrade.*image='
     wait_whole 3
     expect_nothing_lost
-    status_is 'all(.silos[]; .version != "0.1.0" and .capacity_bytes == 8589934592)'
+    status_is 'all(.silos[]; .version != "0.4.0" and .capacity_bytes == 8589934592)'
     [ "$(secrets)" = "$keys" ] || fail "the secrets have changed"
     status_is 'all(.silos[], .; .plane.name == "static")'
-    report helm-upgrade "$verdict, whose own pod is replaced; the plane is still static" \
-        "$RELEASED_STALL_MS_MAX" "$STALL_MS_MAX"
+    report helm-upgrade "$verdict, whose own pod is replaced; the plane is still static" "$STALL_MS_MAX" "$STALL_MS_MAX"
 
     mark
     manual 'rum cluster plane orleans'

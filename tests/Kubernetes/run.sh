@@ -10,7 +10,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 root=$PWD rig=$PWD/tests/Kubernetes/rig.sh all_logs=$PWD/artifacts/kubernetes-logs
-released=$PWD/artifacts/released/5ae6d45e-kubernetes image=localhost/rum:$(eng/version.sh)
+released=$PWD/artifacts/released/f305667e-kubernetes image=localhost/rum:$(eng/version.sh)
 INSTALLS=${INSTALLS:-5}
 all="install cached_dns volumes restart scale capacity upgrade power ipv6 job pod_security bare_metal"
 read -ra scenarios <<< "${SCENARIOS:-$all}"
@@ -27,23 +27,21 @@ for scenario in "${scenarios[@]}"; do
 done
 [[ $INSTALLS =~ ^([1-9]|10)$ ]] || fail "INSTALLS must be from 1 to 10"
 
-# Builds the image and the chart of release 5ae6d45e, once. Its own SDK makes the upgrade cross two versions of .NET.
+# Builds the image and the chart of release f305667e, once.
 build_release() {
-    [ ! -e "$released/rum-0.1.0.tgz" ] || return 0
-    echo "Building release 5ae6d45e into $released"
+    [ ! -e "$released/rum-0.4.0.tgz" ] || return 0
+    echo "Building release f305667e into $released"
     mkdir -p "$place/release" "$released"
-    git archive 5ae6d45e | tar -x -C "$place/release"
-    micromamba create -q -y -p "$place/sdk" -c conda-forge dotnet=10 || fail "conda-forge's .NET 10 SDK is needed"
-    local sdk=$place/sdk/lib/dotnet
-    DOTNET_ROOT=$sdk PATH=$sdk:$K8S_TOOLS/bin:$PATH make -C "$place/release" image helm > "$all_logs/release.log" 2>&1 ||
-        fail "release 5ae6d45e does not build; see $all_logs/release.log"
-    mv "$place"/release/out/packages/{rum_0.1.0_image.tar,rum-0.1.0.tgz} "$released/"
+    git archive f305667e | tar -x -C "$place/release"
+    PATH=$K8S_TOOLS/bin:$PATH make -C "$place/release" image helm > "$all_logs/release.log" 2>&1 ||
+        fail "release f305667e does not build; see $all_logs/release.log"
+    mv "$place"/release/out/packages/{rum_0.4.0_image.tar,rum-0.4.0.tgz} "$released/"
 }
 
 # Each scenario gets a Kubernetes of its own, so that one failure does not cause the next.
 run() {
     local images=("$root/out/packages/rum_${image##*:}_image.tar")
-    [ "$1" != upgrade ] || images+=("$released/rum_0.1.0_image.tar")
+    [ "$1" != upgrade ] || images+=("$released/rum_0.4.0_image.tar")
     [ "$1" != job ] || { build_job_image; images+=("$place/debian.tar"); }
     [ "$1" != bare_metal ] || export K8S_DPDK=yes
     K8S_FAMILY=$([ "$1" = ipv6 ] && echo 6 || echo 4) "$rig" up "${images[@]}"

@@ -28,6 +28,9 @@ internal sealed class RumProcess : TestProcess
     private RumProcess(IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>> environment)
         : base("dotnet", [Program, .. arguments], environment) { }
 
+    private RumProcess(string program, string[] arguments)
+        : base("dotnet", [program, .. arguments], []) { }
+
     private RumProcess(string directory, string size, IEnumerable<string> arguments)
         : base(
             "unshare",
@@ -49,6 +52,9 @@ internal sealed class RumProcess : TestProcess
     public string Output => StandardOutput;
 
     public string Errors => StandardError;
+
+    public static RumProcess StartBench(params string[] arguments) =>
+        new(Path.Combine(AppContext.BaseDirectory, "rum-bench.dll"), arguments);
 
     public static RumProcess Start(params string[] arguments) => Start(new Dictionary<string, string>(), arguments);
 

@@ -46,7 +46,6 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
         {
             SegmentDetails details = council.Show(reading.Segment);
             RequireAsRequested(details.Info, flags, copies);
-            // Silos before 0.3 refuse the request.
             previous = council.Query(new GetLastWriter(reading.Segment)) is LastWriterAnswer last
                 ? last.Writer
                 : new LastWriter(details.Token, false);

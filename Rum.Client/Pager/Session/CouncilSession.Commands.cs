@@ -121,9 +121,6 @@ internal sealed partial class CouncilSession
             throw Ended();
         if (answer is CommandAnswer decided)
             return decided;
-        // A cluster with an older silo stores no tags anyway.
-        if (answer is { IsUnreadable: true } && command.Tag is not null)
-            return Ask(line, id, command with { Tag = null }, patience);
         throw answer is null
             ? NoAnswer(incompatible)
             : new CallException(answer.Error, answer.Message) { IsUnreadable = answer.IsUnreadable };

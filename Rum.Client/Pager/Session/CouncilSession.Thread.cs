@@ -12,11 +12,7 @@ namespace Rum.Pager.Session;
 // The control thread. Everything here runs on it, or before it starts, or after it ended.
 internal sealed partial class CouncilSession
 {
-    // How long heartbeats carry no status after a silo of an older version has refused one.
-    private const long StatusPauseNs = 60_000_000_000;
-
     private Func<ProgramStatus>? _status;
-    private long _statusDueNs;
     private bool _wholeView;
     private const int AnnounceMsMax = 250;
 
@@ -75,7 +71,7 @@ internal sealed partial class CouncilSession
         if (CheckKey() | _course.TryBeat(MonotonicClock.NowNs) | Interlocked.Exchange(ref _probeWanted, 0) != 0)
         {
             long asked = MonotonicClock.NowNs;
-            CouncilAnswer? answer = SendHeartbeat(asked);
+            CouncilAnswer? answer = TryAsk(new Heartbeat(Session) { Status = _status!() }, _course.CallTimeout);
             // The grain's silo may have failed with its rack, and trying its neighbors could outlast the lease. So the
             // search starts again with the voters, once.
             if (answer is null && _wasAnswered && _leaseMs >= SessionCourse.RedirectLeaseMsMin && _silos.Length > 0)
@@ -128,18 +124,6 @@ internal sealed partial class CouncilSession
         return answer is { Error: RumError.None } && IPEndPoint.TryParse(answer.Message, out var address)
             ? address
             : null;
-    }
-
-    private CouncilAnswer? SendHeartbeat(long nowNs)
-    {
-        if (nowNs >= _statusDueNs)
-        {
-            CouncilAnswer? answer = TryAsk(new Heartbeat(Session) { Status = _status!() }, _course.CallTimeout);
-            if (answer is not { Error: RumError.InvalidArgument })
-                return answer;
-            _statusDueNs = nowNs + StatusPauseNs;
-        }
-        return TryAsk(new Heartbeat(Session), _course.CallTimeout);
     }
 
     private void FetchView(TimeSpan patience)

@@ -217,8 +217,6 @@ internal sealed partial class CouncilSession : ICouncilSession, IDisposable
             throw Unexpected(decided);
         Session = result.Session;
         _leaseMs = result.LeaseMs;
-        if (_leaseMs < open.LeaseMs)
-            Host.Say($"rum: the lease is only {_leaseMs / 1000} s; a longer one needs RUM 0.3 on every silo");
         _renewedNs = MonotonicClock.NowNs;
         _lines.TurnTo(_client.Current);
         // Before the program can allocate anything.

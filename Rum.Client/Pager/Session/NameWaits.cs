@@ -129,10 +129,6 @@ internal sealed class NameWaits(ICouncilSession session, Func<ControlClient> ope
                 RumError.InvalidArgument,
                 "several tenants have a segment with this name; watch it with the key of its tenant."
             ),
-            { IsUnreadable: true } or { Error: RumError.Incompatible } => throw new CallException(
-                RumError.Incompatible,
-                "watching a name needs RUM 0.4 on every silo; rum status shows which ones to upgrade."
-            ),
             null => throw new CallException(
                 RumError.Unavailable,
                 $"no silo that reaches the council answered for {CouncilSession.Patience.TotalSeconds} s. "

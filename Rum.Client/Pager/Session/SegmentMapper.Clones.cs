@@ -97,27 +97,12 @@ internal sealed partial class SegmentMapper
         {
             if (source.ShrinkUnreported)
                 ResizeAtCouncil(source, source.Bytes);
-            return Fill(BeginClone(source, key, tag), source, key, tag);
+            var begin = new BeginClone(council.Session, source.Segment, key) { Tag = tag };
+            return Fill(Opened(council.Execute(begin)), source, key, tag);
         }
         finally
         {
             _segments.GiveBack(source);
-        }
-    }
-
-    private SegmentResult BeginClone(MappedSegment source, UInt128 key, SegmentTag? tag)
-    {
-        try
-        {
-            return Opened(council.Execute(new BeginClone(council.Session, source.Segment, key) { Tag = tag }));
-        }
-        catch (CallException old) when (old.IsUnreadable)
-        {
-            throw new CallException(
-                RumError.Incompatible,
-                $"cloning needs RUM {FeatureLevel.FirstVersionOf(FeatureLevel.V02)} on every silo, and an older one "
-                    + "answered. Upgrade the silos (rum status shows their versions). Nothing was changed."
-            );
         }
     }
 

@@ -84,7 +84,7 @@ internal sealed class SegmentVersions(CouncilSession council, SegmentMapper mapp
         {
             CouncilAnswer answer = council.Query(new ListNames(council.Session, after));
             if (answer is not SegmentsAnswer page)
-                throw answer.IsUnreadable ? TooOld("listing names") : new CallException(answer.Error, answer.Message);
+                throw new CallException(answer.Error, answer.Message);
             foreach (SegmentInfo segment in page.Segments)
                 yield return segment;
             if (!page.More)
@@ -93,23 +93,13 @@ internal sealed class SegmentVersions(CouncilSession council, SegmentMapper mapp
         }
     }
 
-    private static CallException TooOld(string what) =>
-        new(RumError.Incompatible, $"{what} needs RUM 0.4 on every silo; rum status shows which ones to upgrade.");
-
     private static Result ThrowIfRefused(Result result) =>
         result.Error == RumError.None ? result : throw new CallException(result.Error, result.Message);
 
     private DraftBase Begin(UInt128 key, SegmentTag? tag)
     {
-        try
-        {
-            Result result = council.Execute(new BeginDraft(council.Session, key) { Tag = tag });
-            return ThrowIfRefused(result) is SegmentResult it ? new DraftBase(it.Segment, it.Token) : default;
-        }
-        catch (CallException old) when (old.IsUnreadable || old.Error == RumError.Incompatible)
-        {
-            throw TooOld("publishing");
-        }
+        Result result = council.Execute(new BeginDraft(council.Session, key) { Tag = tag });
+        return ThrowIfRefused(result) is SegmentResult it ? new DraftBase(it.Segment, it.Token) : default;
     }
 
     private MappedSegment DraftAt(nint address, UInt128 key, SegmentTag? tag, DraftBase current)

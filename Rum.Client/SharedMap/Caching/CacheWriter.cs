@@ -51,12 +51,7 @@ internal sealed class CacheWriter
     // A partition evicts only its own entries. If it is too small for a value, the fullest ones give up memory.
     private async Task<bool> TryReleaseAsync(MapClient client, MapRequest set, long deadlineMs, CancellationToken token)
     {
-        // Silos of 0.2.0 neither evict nor remove the old value.
-        if (!client.HasProtocol2 && set.Flags.HasFlag(MapFlags.Evictable))
-            await client
-                .SendAsync(new MapRequest(MapOperation.Remove, set.Key), deadlineMs, token)
-                .ConfigureAwait(false);
-        if (!client.HasProtocol2 || Environment.TickCount64 < Volatile.Read(ref _emptyUntilMs))
+        if (Environment.TickCount64 < Volatile.Read(ref _emptyUntilMs))
             return false;
         PartitionSize[] sizes = await client.MeasureAsync(deadlineMs, token).ConfigureAwait(false);
         long[] spare =

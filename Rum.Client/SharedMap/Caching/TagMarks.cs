@@ -38,7 +38,7 @@ internal sealed class TagMarks(RumSharedMap map, CacheWriter writer)
     /// <summary>For an entry that lacks memory. False unless marks may be the cause and some were folded.</summary>
     public async Task<bool> TryMakeSpaceAsync(CancellationToken token)
     {
-        if (!map.Client.HasProtocol2 || Environment.TickCount64 < Volatile.Read(ref _checkAtMs))
+        if (Environment.TickCount64 < Volatile.Read(ref _checkAtMs))
             return false;
         Volatile.Write(ref _checkAtMs, Environment.TickCount64 + CheckPauseMs);
         PartitionSize[] sizes = await map.Client.MeasureAsync(map.Client.NewDeadlineMs, token).ConfigureAwait(false);

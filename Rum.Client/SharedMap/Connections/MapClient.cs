@@ -33,9 +33,6 @@ internal sealed class MapClient : IDisposable
         _link = new MapLink(dialer, _map, options.ConnectTimeout);
     }
 
-    /// <summary>Whether the silos have announced protocol 2.</summary>
-    public bool HasProtocol2 => _link.Connection is { HasProtocol2: true };
-
     /// <summary>The deadline of a call that begins now.</summary>
     public long NewDeadlineMs => Environment.TickCount64 + _timeoutMs;
 

@@ -12,17 +12,11 @@ internal abstract class MapConnection(Stream stream, IPEndPoint silo) : IDisposa
     /// <summary>A silo sends a heartbeat each second.</summary>
     protected const int SilenceMsMax = 4000;
 
-    private const string NeedsUpgrade =
-        "size limits, counts, enumeration and increments need RUM 0.3 on every silo; rum status shows their versions";
-
     private readonly Dictionary<uint, Pending> _pending = [];
     private volatile string? _failure;
-    private volatile bool _hasProtocol2;
     private uint _lastId;
 
     public bool IsOpen => _failure is null;
-
-    public bool HasProtocol2 => _hasProtocol2;
 
     /// <inheritdoc cref="FrameWriter.Capacity"/>
     public virtual Task Capacity => Task.CompletedTask;
@@ -32,9 +26,6 @@ internal abstract class MapConnection(Stream stream, IPEndPoint silo) : IDisposa
     /// <summary>The deadline is in <see cref="Environment.TickCount64"/>. The reply owns its payload.</summary>
     public Task<MapReply> SendAsync(in MapRequest request, long deadlineMs)
     {
-        if (!_hasProtocol2 && request.NeedsProtocol2)
-            return Task.FromResult(MapReply.Failure(0, MapStatus.Unavailable, NeedsUpgrade));
-        MapFlags flags = _hasProtocol2 ? request.Flags : request.Flags & ~MapFlags.Evictable;
         var pending = new Pending(deadlineMs);
         uint id;
         bool isAlone;
@@ -46,15 +37,8 @@ internal abstract class MapConnection(Stream stream, IPEndPoint silo) : IDisposa
             while (id == 0 || !_pending.TryAdd(id, pending));
             isAlone = _pending.Count == 1;
         }
-        Send(request with { Id = id, Flags = flags }, isAlone, pending);
+        Send(request with { Id = id }, isAlone, pending);
         return pending.Task;
-    }
-
-    /// <summary>Reads the cluster's protocol from a reply with id 0. It rises when an upgrade completes.</summary>
-    public void NoteProtocol(in MapReply reply)
-    {
-        if (reply is { Id: 0, Version: >= MapReply.Protocol2 })
-            _hasProtocol2 = true;
     }
 
     public void Dispose() => Fail("the map was disposed");
@@ -67,7 +51,6 @@ internal abstract class MapConnection(Stream stream, IPEndPoint silo) : IDisposa
         while (!frames.IsEmpty)
         {
             MapReply reply = MapReply.Take(ref frames);
-            NoteProtocol(reply);
             Pending? pending;
             lock (_pending)
                 _pending.Remove(reply.Id, out pending);

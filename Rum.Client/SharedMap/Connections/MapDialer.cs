@@ -159,10 +159,9 @@ internal sealed class MapDialer
                 RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
             };
             tls.AuthenticateAsClient(options);
-            MapReply verdict = Prove(tls, key, address);
-            MapConnection connection = _wrap(socket, tls, address);
-            connection.NoteProtocol(verdict);
-            return connection;
+            return Prove(tls, key, address).Version >= MapReply.Protocol2
+                ? _wrap(socket, tls, address)
+                : throw new IOException(Core.Council.FeatureLevel.UpgradeStep);
         }
         catch
         {

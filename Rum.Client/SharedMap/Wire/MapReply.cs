@@ -5,7 +5,7 @@ namespace Rum.SharedMap.Wire;
 
 /// <summary>
 /// A reply frame, little-endian: <c>length:4 id:4 status:1 version:8 payload</c>. The payload is a value, or the reason
-/// for a failure. Id 0 is a heartbeat or the end of the handshake; its version is <see cref="Protocol2"/> or 0.
+/// for a failure. Id 0 is a heartbeat or the end of the handshake; its version is <see cref="Protocol2"/>.
 /// </summary>
 internal readonly record struct MapReply(uint Id, MapStatus Status, long Version, ReadOnlyMemory<byte> Payload)
 {

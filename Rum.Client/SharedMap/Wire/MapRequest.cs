@@ -63,8 +63,6 @@ internal readonly record struct MapRequest(MapOperation Operation, ReadOnlyMemor
     /// <summary>Inspecting a map does not create it.</summary>
     public bool CreatesPartition => !NamesPartition && Operation != MapOperation.Peek;
 
-    public bool NeedsProtocol2 => Operation > MapOperation.DeletePartition || SizeLimit != 0;
-
     /// <summary>Reads the first of some complete frames, and removes it from them.</summary>
     /// <exception cref="InvalidDataException">It is not a valid request.</exception>
     public static MapRequest Take(ref ReadOnlyMemory<byte> frames)

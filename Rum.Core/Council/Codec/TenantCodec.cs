@@ -7,11 +7,23 @@ namespace Rum.Core.Council.Codec;
 internal static class TenantCodec
 {
     private const byte ExportVersion = 1;
-    private const int EntryBytesMin = 2 + 4 + 4 + QuotaCodec.Bytes;
+    private const int EntryBytesMin = 2 + 4 + 4 + (3 * 8);
 
     // A name has at most 32 UTF-16 characters, each at most 3 bytes of UTF-8.
     private const int EntryBytesMax = EntryBytesMin + (3 * KeyOwner.NameMax);
     private const int EntriesPerImport = (RequestCodec.BytesMax - 64) / EntryBytesMax;
+
+    public static Shape<IReadOnlyList<TenantEntry>> Entries =>
+        (ref f, it) =>
+            f.Check(
+                f.List(it, (ref f, it) =>
+                    new(f.Of(it?.Name), f.Of(it?.Number), f.Of(it?.Generation), f.Of(it?.Limits, Shapes.Limits))
+                ),
+                static tenants =>
+                    tenants.All(static it => it is { Name.Length: > 0 and <= KeyOwner.NameMax, Number.IsTenant: true })
+                    && tenants.DistinctBy(static it => it.Name).Count() == tenants.Count
+                    && tenants.DistinctBy(static it => it.Number).Count() == tenants.Count
+            );
 
     /// <summary>The bytes of an export; none for no tenants.</summary>
     public static byte[] Export(IReadOnlyList<TenantEntry> tenants)
@@ -21,7 +33,7 @@ internal static class TenantCodec
         byte[] buffer = new byte[1 + 4 + (tenants.Count * EntryBytesMax)];
         var to = new SpanWriter(buffer);
         to.U8(ExportVersion);
-        Write(ref to, tenants);
+        to.Put(tenants, Entries);
         Invariant.Check(!to.Overflowed);
         return buffer[..to.Length];
     }
@@ -32,7 +44,7 @@ internal static class TenantCodec
         var from = new SpanReader(state);
         tenants =
             state.IsEmpty ? []
-            : from.U8() == ExportVersion ? Read(ref from)
+            : from.U8() == ExportVersion ? [.. from.Get(Entries)]
             : null;
         if (from.Failed || from.Remaining != 0)
             tenants = null;
@@ -46,59 +58,4 @@ internal static class TenantCodec
         TryReadExport(state, out TenantEntry[]? tenants)
             ? [.. tenants.Chunk(EntriesPerImport).Select(static some => new ImportTenants(Export(some)))]
             : null;
-
-    public static void Write(ref SpanWriter to, IReadOnlyList<TenantEntry> tenants)
-    {
-        to.U32((uint)tenants.Count);
-        foreach (TenantEntry tenant in tenants)
-        {
-            to.String(tenant.Name);
-            to.U32(tenant.Number.Value);
-            to.U32(tenant.Generation);
-            QuotaCodec.Write(ref to, tenant.Limits);
-        }
-    }
-
-    public static TenantEntry[] Read(ref SpanReader from)
-    {
-        var tenants = new TenantEntry[from.Count(EntryBytesMin)];
-        for (int i = 0; i < tenants.Length; i++)
-        {
-            tenants[i] = new TenantEntry(
-                from.String(),
-                new KeyOwner(from.U32()),
-                from.U32(),
-                QuotaCodec.Read(ref from)
-            );
-            if (tenants[i] is not { Name.Length: > 0 and <= KeyOwner.NameMax, Number.IsTenant: true })
-                from.Fail();
-        }
-        if (
-            tenants.DistinctBy(static it => it.Name).Count() != tenants.Length
-            || tenants.DistinctBy(static it => it.Number).Count() != tenants.Length
-        )
-            from.Fail();
-        return tenants;
-    }
-
-    public static void WriteNumbers(ref SpanWriter to, IReadOnlyDictionary<KeyOwner, KeyOwner> numbers)
-    {
-        to.U32((uint)numbers.Count);
-        foreach ((KeyOwner exported, KeyOwner here) in numbers)
-        {
-            to.U32(exported.Value);
-            to.U32(here.Value);
-        }
-    }
-
-    public static Dictionary<KeyOwner, KeyOwner> ReadNumbers(ref SpanReader from)
-    {
-        var numbers = new Dictionary<KeyOwner, KeyOwner>();
-        for (int left = from.Count(8); left > 0; left--)
-        {
-            if (!numbers.TryAdd(new KeyOwner(from.U32()), new KeyOwner(from.U32())))
-                from.Fail();
-        }
-        return numbers;
-    }
 }

@@ -13,7 +13,7 @@ internal static partial class ViewCodec
         to.U32(change.Generation);
         to.U64(change.Since);
         to.U64(change.Decree);
-        WriteMembers(ref to, change.Members);
+        to.PutList(change.Members, MemberShape);
         Dictionary<(SiloId, Incarnation), int> incarnations = WriteIncarnations(
             ref to,
             change.Shards.Select(static shard => shard.Shard)
@@ -37,9 +37,8 @@ internal static partial class ViewCodec
         uint generation = from.U32();
         ulong since = from.U64(),
             decree = from.U64();
-        if (ReadMembers(ref from) is not { } members)
-            return null;
-        for (int i = 1; i < members.Length; i++)
+        IReadOnlyList<Member> members = from.GetList(MemberShape);
+        for (int i = 1; i < members.Count; i++)
             if (members[i].Id.Value <= members[i - 1].Id.Value)
                 from.Fail();
         (SiloId, Incarnation)[] incarnations = ReadIncarnations(ref from);

@@ -17,6 +17,41 @@ internal static partial class ViewCodec
     private const int CountShift = 2;
     private const int StateMask = (1 << CountShift) - 1;
 
+    public static Shape<ClusterView> ViewShape =>
+        (ref f, it) =>
+        {
+            if (!f.IsReading)
+                Write(ref f.To, it!);
+            return it ?? Read(ref f.From)!;
+        };
+
+    public static Shape<ViewChange> ChangeShape =>
+        (ref f, it) =>
+        {
+            if (!f.IsReading)
+                WriteChange(ref f.To, it!);
+            return it ?? ReadChange(ref f.From)!;
+        };
+
+    public static Shape<Member> MemberShape =>
+        (ref f, it) =>
+            new(
+                Id: f.Of(it?.Id),
+                Incarnation: f.Of(it?.Incarnation),
+                Name: f.Of(it?.Name),
+                Endpoint: f.Of(it?.Endpoint),
+                Http: f.Of(it?.Http),
+                SharedMemory: f.Of(it?.SharedMemory),
+                HostId: f.Of(it?.HostId),
+                Mac: f.Of(it?.Mac),
+                Label: f.Of(it?.Label),
+                Capacity: f.Check(f.Of(it?.Capacity), static bytes => bytes >= 0),
+                Council: f.Of(it?.Council)
+            )
+            {
+                State = f.UpTo(it?.State, MemberState.Silent),
+            };
+
     /// <summary>Writes a view.</summary>
     public static void Write(ref SpanWriter to, ClusterView view)
     {
@@ -26,18 +61,11 @@ internal static partial class ViewCodec
         to.U32(view.Restores);
         to.U64(view.Decree);
         to.U32((uint)view.RingShards);
-        WriteMembers(ref to, view.Members);
+        to.PutList(view.Members, MemberShape);
         Dictionary<(SiloId, Incarnation), int> incarnations = WriteIncarnations(ref to, view.Shards);
         to.U32((uint)view.Shards.Count);
         foreach (ShardView shard in view.Shards)
             WriteShard(ref to, shard, incarnations);
-    }
-
-    private static void WriteMembers(ref SpanWriter to, IReadOnlyList<Member> members)
-    {
-        to.U32((uint)members.Count);
-        foreach (Member member in members)
-            WriteMember(ref to, member);
     }
 
     private static Dictionary<(SiloId, Incarnation), int> WriteIncarnations(
@@ -87,8 +115,7 @@ internal static partial class ViewCodec
         if (ringShards is < 2 or > ushort.MaxValue + 1)
             from.Fail();
 
-        if (ReadMembers(ref from) is not { } members)
-            return null;
+        IReadOnlyList<Member> members = from.GetList(MemberShape);
         (SiloId, Incarnation)[] incarnations = ReadIncarnations(ref from);
 
         var shards = new ShardView[from.Count(2)];
@@ -101,18 +128,6 @@ internal static partial class ViewCodec
         return from.Failed
             ? null
             : new ClusterView(id, generation, decree, members, shards, (int)ringShards) { Restores = restores };
-    }
-
-    private static Member[]? ReadMembers(ref SpanReader from)
-    {
-        var members = new Member[from.Count(MemberBytesMin)];
-        for (int i = 0; i < members.Length; i++)
-        {
-            if (ReadMember(ref from) is not { } member)
-                return null;
-            members[i] = member;
-        }
-        return members;
     }
 
     private static (SiloId, Incarnation)[] ReadIncarnations(ref SpanReader from)
@@ -158,49 +173,5 @@ internal static partial class ViewCodec
                 replicas = single[index] ??= replicas;
         }
         return new ShardView((uint)epoch, (ShardState)state, replicas);
-    }
-
-    // Two numbers, seven empty strings, capacity, two bytes.
-    private const int MemberBytesMin = 2 + 8 + (7 * 2) + 8 + 2;
-
-    internal static void WriteMember(ref SpanWriter to, Member member)
-    {
-        to.U16(member.Id.Value);
-        to.U64(member.Incarnation.Value);
-        to.String(member.Name);
-        to.String(member.Endpoint);
-        to.String(member.Http);
-        to.String(member.SharedMemory);
-        to.String(member.HostId);
-        to.String(member.Mac);
-        to.String(member.Label);
-        to.I64(member.Capacity);
-        to.Bool(member.Council);
-        to.U8((byte)member.State);
-    }
-
-    internal static Member? ReadMember(ref SpanReader from)
-    {
-        ushort id = from.U16();
-        var incarnation = new Incarnation(from.U64());
-        var member = new Member(
-            new SiloId(id),
-            from.String(),
-            incarnation,
-            from.String(),
-            from.String(),
-            from.String(),
-            from.String(),
-            from.String(),
-            from.String(),
-            from.I64(),
-            from.Bool()
-        )
-        {
-            State = (MemberState)from.UpTo((byte)MemberState.Silent),
-        };
-        if (member.Capacity < 0)
-            from.Fail();
-        return from.Failed ? null : member;
     }
 }

@@ -6,305 +6,121 @@ using Rum.Grains.Watching;
 namespace Rum.Grains.Carrying;
 
 /// <summary>
-/// Carries a program's commands out as grain calls: one command is one call of the grain that it concerns. Calls that
-/// Orleans rejects, because a silo has just died or moved, are made again until the patience ends: a command has the
-/// same id each time and is decided once. Any thread.
+/// Makes each command one typed call of its grain: the session's for sessions and anonymous allocations, and otherwise
+/// the segment's. A retry has the same request id, so the council decides it once. Any thread.
 /// </summary>
-internal sealed class GrainCalls
+internal sealed class GrainCalls(IGrainFactory grains, TimeSpan timeout)
 {
-    /// <summary>Set in the request context of a call that creates a segment.</summary>
-    internal const string CreatesKey = "rum.creates";
+    /// <summary>In a call's request context: place its grain without asking the council, and let it migrate.</summary>
+    public const string PlaceByHashKey = "rum.creates";
 
-    // Keys of named segments by their numbers, which are never reused. Forgetting them all costs a question each.
-    private const int KeysMax = 65_536;
+    private const int NamesMax = 65_536;
 
-    private readonly ConcurrentDictionary<ulong, SegmentKey> _keys = new();
-    private readonly IGrainFactory _grains;
-    private readonly TimeSpan _patience;
+    // Programs refer to an open segment by its number, which is never reused, but a named segment's grain has its key.
+    // If that is not known here, the command passes a short-lived grain with the number.
+    private readonly ConcurrentDictionary<SegmentId, UInt128> _names = new();
+    private readonly GrainRetry _retry = new(timeout);
 
-    /// <summary>Calls by <paramref name="grains"/>, each for at most <paramref name="patience"/>.</summary>
-    public GrainCalls(IGrainFactory grains, TimeSpan patience) => (_grains, _patience) = (grains, patience);
+    public IGrainFactory Grains => grains;
 
-    /// <summary>
-    /// Has a command decided. Throws <see cref="GrainsUnreachableException"/> when no grain answered in time.
-    /// </summary>
+    /// <exception cref="GrainsUnreachableException">No grain answered in time.</exception>
     public async Task<CommandAnswer> DecideAsync(RequestId id, Command command, CancellationToken cancellation)
     {
-        // As the council would refuse it: rights were checked for the command's session, and grains act for the id's.
+        // The command's session has been authorized, whereas grains act for the id's.
         if (command.Speaker != id.Session)
         {
             string why = $"{command.GetType().Name} is for {command.Speaker}, but its request id names {id.Session}.";
-            return Answer(new GrainReply((ushort)RumError.InvalidArgument, why, 0, 0));
+            return AnswerOf(new GrainReply((ushort)RumError.InvalidArgument, why, 0, 0));
         }
+        RequestContext.Set(PlaceByHashKey, true);
         var mark = new RequestMark(id.Session.Value, id.Slot, id.Counter);
-        switch (command)
+        return command switch
         {
-            case OpenSession open:
-                var call = new OpenSessionCall(open.Nonce, open.Tenant, open.ClientName, open.LeaseMs)
-                {
-                    Owner = open.Owner.Value,
-                };
-                return Answer(
-                    await RetryAsync(
-                        () => _grains.GetGrain<ISessionGrain>(GrainKeys.OfDoor(open.Nonce)).OpenAsync(call),
-                        static reply => reply.Reply,
-                        cancellation
-                    )
-                );
-            case CloseSession close:
-                return Answer(
-                    await RetryAsync(() => Session(close.Session).CloseAsync(), static reply => reply, cancellation)
-                );
-            case Allocate allocate:
-                CreateSegment create = CallOf(mark, allocate);
-                RequestContext.Set(CreatesKey, true);
-                return Learn(
-                    allocate.Key == UInt128.Zero
-                        ? await RetryAsync(
-                            () => Session(allocate.Session).AllocateAsync(create),
-                            static reply => reply.Reply,
-                            cancellation
-                        )
-                        : await SegmentAsync(
-                            new SegmentKey(allocate.Key),
-                            default,
-                            grain => grain.CreateAsync(create),
-                            cancellation
-                        )
-                );
-            case Open open:
-                return Learn(
-                    await SegmentAsync(
-                        new SegmentKey(open.Key),
-                        default,
-                        grain => grain.OpenAsync(CallOf(mark, open)),
-                        cancellation
-                    )
-                );
-            case Close close:
-                return Answer(
-                    await ByIdAsync(
-                        close.Segment,
-                        grain => grain.CloseAsync(new SegmentCall(mark, close.Segment.Value)),
-                        cancellation
-                    ),
-                    opened: false
-                );
-            case Resize resize:
-                return Answer(
-                    await ByIdAsync(
-                        resize.Segment,
-                        grain => grain.ResizeAsync(new ResizeSegment(mark, resize.Segment.Value, resize.Size)),
-                        cancellation
-                    ),
-                    opened: true
-                );
-            case ChargeExtents charge:
-                var charging = new ChargeSegment(
-                    mark,
-                    charge.Segment.Value,
-                    charge.FirstExtent,
-                    charge.Count,
-                    charge.Charged
-                );
-                return Answer(
-                    await ByIdAsync(charge.Segment, grain => grain.ChargeAsync(charging), cancellation),
-                    opened: false
-                );
-            case Free free:
-                var freeing = new SegmentCall(mark, free.Segment.Value);
-                return Answer(
-                    free.Segment.Value != 0
-                        ? await ByIdAsync(free.Segment, grain => grain.FreeAsync(freeing), cancellation)
-                        : await SegmentAsync(
-                            new SegmentKey(free.Key),
-                            default,
-                            grain => grain.FreeAsync(freeing),
-                            cancellation
-                        ),
-                    opened: false
-                );
-            case PublishDraft publish:
-                return Learn(await PublishAsync(mark, publish, cancellation));
-            default:
-                throw new ArgumentException($"{command.GetType().Name} is not a client command.", nameof(command));
-        }
-    }
-
-    /// <summary>Renews the leases of sessions; the counters stand in their order.</summary>
-    public Task<RenewReply> RenewAsync(ulong[] sessions, CancellationToken cancellation) =>
-        RetryAsync(
-            () => _grains.GetGrain<IClusterGrain>(0).RenewAsync(sessions),
-            static reply => reply.Reply,
-            cancellation
-        );
-
-    /// <summary>
-    /// Makes a call until it is answered by something else than Unavailable, backing off from 25 ms to 1 s.
-    /// </summary>
-    public async Task<T> RetryAsync<T>(Func<Task<T>> call, Func<T, GrainReply> replyOf, CancellationToken cancellation)
-    {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(_patience);
-        string trouble = "";
-        for (int pauseMs = 25; ; pauseMs = Math.Min(pauseMs * 2, 1000))
-        {
-            try
-            {
-                T reply = await call().WaitAsync(patience.Token).ConfigureAwait(false);
-                if (replyOf(reply).Error != (ushort)RumError.Unavailable)
-                    return reply;
-                trouble = replyOf(reply).Message;
-            }
-            catch (Exception e)
-                when (e is OrleansException or TimeoutException or ObjectDisposedException or InvalidOperationException)
-            {
-                trouble = e.Message;
-            }
-            catch (OperationCanceledException) when (patience.IsCancellationRequested)
-            {
-                throw Unreachable(trouble, cancellation);
-            }
-            catch (OperationCanceledException e)
-            {
-                // A silo's: the message expired while its grain was placed.
-                trouble = e.Message;
-            }
-            try
-            {
-                // Not all at the same moment.
-                await Task.Delay(pauseMs + Random.Shared.Next(pauseMs), patience.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                throw Unreachable(trouble, cancellation);
-            }
-        }
-    }
-
-    private GrainsUnreachableException Unreachable(string trouble, CancellationToken cancellation)
-    {
-        cancellation.ThrowIfCancellationRequested();
-        return new GrainsUnreachableException(
-            $"no grain answered within {_patience.TotalSeconds:0.#} s{(trouble.Length == 0 ? "" : ": " + trouble)}"
-        );
-    }
-
-    private static CreateSegment CallOf(RequestMark mark, Allocate allocate)
-    {
-        ushort[]? others = allocate.Silos.Count > 1 ? new ushort[allocate.Silos.Count - 1] : null;
-        for (int i = 1; i < allocate.Silos.Count; i++)
-            others![i - 1] = allocate.Silos[i].Value;
-        return new CreateSegment(
-            mark,
-            allocate.Size,
-            allocate.Copies,
-            (ushort)allocate.Flags,
-            allocate.Silos.First.Value,
-            others
-        )
-        {
-            Name = allocate.Tag?.Name,
-            Kind = (byte)(allocate.Tag?.Kind ?? default),
+            OpenSession open => AnswerOf(
+                await _retry.CallAsync(() => OpenAsync(open), static it => it.Reply, cancellation)
+            ),
+            CloseSession close => AnswerOf(
+                await _retry.CallAsync(Session(close.Session).CloseAsync, static it => it, cancellation)
+            ),
+            _ => AnswerOf(
+                command,
+                await _retry.CallAsync(() => CallAsync(mark, command), static it => it.Reply, cancellation)
+            ),
         };
     }
 
-    private static OpenSegment CallOf(RequestMark mark, Open open) =>
-        new(mark, (byte)open.Mode) { Name = open.Tag?.Name, Kind = (byte)(open.Tag?.Kind ?? default) };
+    private static CreateSegment Creation(RequestMark mark, Allocate it) =>
+        new(mark, it.Size, it.Copies, (ushort)it.Flags, it.Silos.First.Value)
+        {
+            Others =
+                it.Silos.Count > 1 ? [.. Enumerable.Range(1, it.Silos.Count - 1).Select(i => it.Silos[i].Value)] : null,
+            Name = it.Tag?.Name,
+            Kind = KindOf(it),
+        };
 
-    private Task<SegmentReply> PublishAsync(RequestMark mark, PublishDraft publish, CancellationToken cancellation)
+    private static byte KindOf(Command command) => (byte)(command.Tag?.Kind ?? default);
+
+    private static CommandAnswer AnswerOf(GrainReply reply, Result? result = null) =>
+        new(
+            RumError.None,
+            "",
+            reply.Decree,
+            reply.ViewDecree,
+            (result ?? new(0, "", 0)) with
+            {
+                Error = (RumError)reply.Error,
+                Message = reply.Message,
+                Decree = reply.Decree,
+            }
+        );
+
+    private static CommandAnswer AnswerOf(SessionReply it) =>
+        AnswerOf(it.Reply, new SessionResult(0, "", 0, new SessionId(it.Session), it.LeaseMs));
+
+    private CommandAnswer AnswerOf(Command command, SegmentReply it)
     {
-        ((SegmentId segment, ulong token), byte kind) = (publish.Base, (byte)(publish.Tag?.Kind ?? default));
-        var call = new PublishSegment(mark, publish.Draft.Value, segment.Value, token, publish.Tag?.Name, kind);
-        var grain = _grains.GetGrain<IPublishedSegment>(GrainKeys.OfSegment(new SegmentKey(publish.Key), default));
-        return RetryAsync(() => grain.PublishAsync(call), static reply => reply.Reply, cancellation);
+        if (it.Segment == 0 || command is Close or ChargeExtents or Free)
+            return AnswerOf(it.Reply);
+        var segment = new SegmentId(it.Segment);
+        if (it.Key != UInt128.Zero && _names.TryAdd(segment, it.Key) && _names.Count > NamesMax)
+            _names.Clear();
+        return AnswerOf(
+            it.Reply,
+            new SegmentResult(0, "", 0, segment, it.Key, it.Size, it.Token, new(it.FirstShard), (SegmentFlags)it.Flags)
+        );
     }
+
+    private Task<SessionReply> OpenAsync(OpenSession it) =>
+        Grains
+            .GetGrain<ISessionGrain>(GrainKeys.OfDoor(it.Nonce))
+            .OpenAsync(new(it.Nonce, it.Tenant, it.ClientName, it.LeaseMs) { Owner = it.Owner.Value });
+
+    private Task<SegmentReply> CallAsync(RequestMark mark, Command command) =>
+        command switch
+        {
+            Allocate it when it.Key == UInt128.Zero => Session(it.Session).AllocateAsync(Creation(mark, it)),
+            Allocate it => Named(it.Key).CreateAsync(Creation(mark, it)),
+            Open it => Named(it.Key).OpenAsync(new(mark, (byte)it.Mode) { Name = it.Tag?.Name, Kind = KindOf(it) }),
+            Close it => Numbered(it.Segment).CloseAsync(new(mark, it.Segment.Value)),
+            Resize it => Numbered(it.Segment).ResizeAsync(new(mark, it.Segment.Value, it.Size)),
+            ChargeExtents it => Numbered(it.Segment)
+                .ChargeAsync(new(mark, it.Segment.Value, it.FirstExtent, it.Count, it.Charged)),
+            Free it => (it.Segment.Value == 0 ? Named(it.Key) : Numbered(it.Segment)).FreeAsync(
+                new(mark, it.Segment.Value)
+            ),
+            PublishDraft it => Grains
+                .GetGrain<IPublishedSegment>(GrainKeys.OfSegment(new(it.Key), default))
+                .PublishAsync(
+                    new(mark, it.Draft.Value, it.Base.Segment.Value, it.Base.Token, it.Tag?.Name, KindOf(it))
+                ),
+            _ => throw new ArgumentException($"{command.GetType().Name} has no grain.", nameof(command)),
+        };
 
     private ISessionGrain Session(SessionId session) =>
-        _grains.GetGrain<ISessionGrain>(GrainKeys.OfSession(session.Value));
+        Grains.GetGrain<ISessionGrain>(GrainKeys.OfSession(session.Value));
 
-    private Task<SegmentReply> SegmentAsync(
-        SegmentKey key,
-        SegmentId segment,
-        Func<ISegmentGrain, Task<SegmentReply>> call,
-        CancellationToken cancellation
-    )
-    {
-        ISegmentGrain grain = _grains.GetGrain<ISegmentGrain>(GrainKeys.OfSegment(key, segment));
-        return RetryAsync(() => call(grain), static reply => reply.Reply, cancellation);
-    }
+    private ISegmentGrain Named(UInt128 key) => Grains.GetGrain<ISegmentGrain>(GrainKeys.OfSegment(new(key), default));
 
-    // Programs name an open segment by its number, its grain has its key.
-    private async Task<SegmentReply> ByIdAsync(
-        SegmentId segment,
-        Func<ISegmentGrain, Task<SegmentReply>> call,
-        CancellationToken cancellation
-    )
-    {
-        if (!_keys.TryGetValue(segment.Value, out SegmentKey key))
-        {
-            KeyReply reply = await RetryAsync(
-                    () => _grains.GetGrain<IClusterGrain>(0).KeyOfAsync(segment.Value),
-                    static reply => reply.Reply,
-                    cancellation
-                )
-                .ConfigureAwait(false);
-            key = new SegmentKey(reply.Key);
-            if (reply.Reply.Error == (ushort)RumError.None)
-                Remember(segment.Value, key);
-        }
-        return await SegmentAsync(key, segment, call, cancellation).ConfigureAwait(false);
-    }
-
-    private CommandAnswer Learn(SegmentReply reply)
-    {
-        if (reply.Reply.Error == (ushort)RumError.None)
-            Remember(reply.Segment, new SegmentKey(reply.Key));
-        return Answer(reply, opened: true);
-    }
-
-    private void Remember(ulong segment, SegmentKey key)
-    {
-        if (_keys.Count >= KeysMax)
-            _keys.Clear();
-        _keys[segment] = key;
-    }
-
-    // As the council answers: what opens gives the segment, everything else only how it went.
-    private static CommandAnswer Answer(SegmentReply reply, bool opened) =>
-        Answer(
-            reply.Reply,
-            opened && reply.Segment != 0
-                ? new SegmentResult(
-                    (RumError)reply.Reply.Error,
-                    reply.Reply.Message,
-                    reply.Reply.Decree,
-                    new SegmentId(reply.Segment),
-                    reply.Key,
-                    reply.Size,
-                    reply.Token,
-                    new ShardId(reply.FirstShard),
-                    (SegmentFlags)reply.Flags
-                )
-                : Plain(reply.Reply)
-        );
-
-    private static CommandAnswer Answer(SessionReply reply) =>
-        Answer(
-            reply.Reply,
-            new SessionResult(
-                (RumError)reply.Reply.Error,
-                reply.Reply.Message,
-                reply.Reply.Decree,
-                new SessionId(reply.Session),
-                reply.LeaseMs
-            )
-        );
-
-    private static CommandAnswer Answer(GrainReply reply) => Answer(reply, Plain(reply));
-
-    private static CommandAnswer Answer(GrainReply reply, Result result) =>
-        new(RumError.None, "", reply.Decree, reply.ViewDecree, result);
-
-    private static Result Plain(GrainReply reply) => new((RumError)reply.Error, reply.Message, reply.Decree);
+    private ISegmentGrain Numbered(SegmentId segment) =>
+        Grains.GetGrain<ISegmentGrain>(GrainKeys.OfSegment(new(_names.GetValueOrDefault(segment)), segment));
 }

@@ -11,7 +11,7 @@ using Rum.Silo;
 namespace Rum.Grains.Maps.Endpoint;
 
 /// <summary>The silo's end of <see cref="MapHandshake"/>. Any thread.</summary>
-internal sealed class MapAuthenticator(SiloNode node, MapFeatures features)
+internal sealed class MapAuthenticator(SiloNode node)
 {
     /// <summary>Null if the client was refused; it has been told why.</summary>
     public async Task<MapCaller?> AcceptAsync(SslStream tls, CancellationToken cancellation)
@@ -27,7 +27,6 @@ internal sealed class MapAuthenticator(SiloNode node, MapFeatures features)
             hello = new byte[MapHandshake.HelloBytes];
         await tls.WriteAsync(greeting, cancellation).ConfigureAwait(false);
         await tls.ReadExactlyAsync(hello, cancellation).ConfigureAwait(false);
-        await features.LearnAsync().WaitAsync(cancellation).ConfigureAwait(false);
         MapReply verdict = Judge(TlsLink.OwnCertificate.TargetCertificate, greeting, hello, out MapCaller? caller);
         await tls.WriteAsync(MapReply.Encode([verdict]), cancellation).ConfigureAwait(false);
         return caller;
@@ -43,7 +42,7 @@ internal sealed class MapAuthenticator(SiloNode node, MapFeatures features)
         );
         if (!hello.AsSpan().StartsWith(MapHandshake.Magic) || !MapLimits.IsName(map))
             return Refuse("this is not the handshake of a shared map's client");
-        if (!features.IsKnown)
+        if (!node.Membership.Serving.IsCompleted)
             return MapReply.Failure(0, MapStatus.Unavailable, "it has not reached the council yet");
         ReadOnlySpan<byte> card = hello.AsSpan(MapHandshake.CardAt..MapHandshake.NameAt);
         SealPolicy? policy = node.Security;
@@ -55,7 +54,7 @@ internal sealed class MapAuthenticator(SiloNode node, MapFeatures features)
             return new MapReply(
                 0,
                 MapStatus.Ok,
-                features.Protocol,
+                MapReply.Protocol2,
                 MapHandshake.Proofs([], certificate, greeting, hello).Silo
             );
         }
@@ -81,6 +80,6 @@ internal sealed class MapAuthenticator(SiloNode node, MapFeatures features)
             return MapReply.Failure(0, MapStatus.Unavailable, $"the council has not admitted tenant {name} yet");
         }
         caller = new MapCaller(map, ClusterKeys.RootIn(card), tenant);
-        return new MapReply(0, MapStatus.Ok, features.Protocol, own);
+        return new MapReply(0, MapStatus.Ok, MapReply.Protocol2, own);
     }
 }

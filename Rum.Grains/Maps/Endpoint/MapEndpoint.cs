@@ -18,7 +18,6 @@ internal sealed partial class MapEndpoint(
     IGrainFactory grains,
     LocalPartitions local,
     StandbyPartitions standby,
-    MapFeatures features,
     MapBuffers buffers,
     IClusterMembershipService membership,
     ILogger<MapEndpoint> log
@@ -32,7 +31,7 @@ internal sealed partial class MapEndpoint(
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly MapAuthenticator _authenticator = new(node, features);
+    private readonly MapAuthenticator _authenticator = new(node);
     private readonly Queue<CancellationTokenSource> _handshakes = new();
     private readonly Dictionary<string, int> _connections = [];
 
@@ -62,8 +61,6 @@ internal sealed partial class MapEndpoint(
     // A port that is in use must not keep the silo from its other work.
     private async Task ListenAsync(IPEndPoint address, MembershipChanges changes)
     {
-        // Then clients can connect while the council is away.
-        _ = features.LearnAsync();
         for (string logged = ""; !_stop.IsCancellationRequested; )
         {
             try
@@ -123,7 +120,6 @@ internal sealed partial class MapEndpoint(
                 tls,
                 new RequestPoller(socket),
                 buffers,
-                features,
                 () => caller.IsAllowedBy(node.Security),
                 index => new PartitionCaller(caller.Partition(index), grains, local, standby, changes),
                 () => LogStalled(client, caller.Map, MapPeer.StalledSecondsMax)

@@ -10,7 +10,6 @@ namespace Rum.Grains.Maps.Endpoint;
 /// <param name="stream">The connection.</param>
 /// <param name="poller">Polls its socket.</param>
 /// <param name="buffers">The silo's buffers, of which one connection gets only a share.</param>
-/// <param name="features">The protocol that heartbeats announce.</param>
 /// <param name="isAllowed">Whether the client's key still holds.</param>
 /// <param name="partitions">Makes the caller of a partition.</param>
 /// <param name="onStalled">Called when the connection is closed because it holds buffers that others wait for.</param>
@@ -18,7 +17,6 @@ internal sealed class MapPeer(
     Stream stream,
     RequestPoller poller,
     MapBuffers buffers,
-    MapFeatures features,
     Func<bool> isAllowed,
     Func<int, PartitionCaller> partitions,
     Action onStalled
@@ -88,7 +86,7 @@ internal sealed class MapPeer(
             }
             if (!_sender.IsSending)
                 _sender.Send(
-                    MapReply.Encode([new(0, MapStatus.Ok, features.Protocol, default)]),
+                    MapReply.Encode([new(0, MapStatus.Ok, MapReply.Protocol2, default)]),
                     null,
                     0,
                     gather: false

@@ -23,8 +23,6 @@ internal sealed class Compactor(TablePages pages)
     /// <summary>Merges pairs of buckets that together have at most so many bytes.</summary>
     public async Task<bool> MergeStepAsync(int bytesMax, IEnumerable<Bucket>? among = null)
     {
-        if (!pages.AllowsFormat2)
-            return false;
         IEnumerable<(Bucket, Bucket)> fitting =
             from bucket in among ?? _cursor.Round()
             where bucket.UsedBytes + pages.Log.BuddyOf(bucket)?.UsedBytes <= bytesMax

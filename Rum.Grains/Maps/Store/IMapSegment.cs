@@ -10,9 +10,6 @@ internal interface IMapSegment
     /// <summary>True only while no other writer can have opened the segment.</summary>
     bool IsLeased { get; }
 
-    /// <summary>Whether every silo can read format 2, which has merged buckets and scattered values.</summary>
-    bool AllowsFormat2 { get; }
-
     /// <summary>Transfers pages in any order; a completed write is on all replicas.</summary>
     /// <exception cref="MapFailure">Any of the writes may have been applied.</exception>
     Task TransferAsync(List<PageTransfer> transfers);

@@ -124,7 +124,7 @@ internal sealed class KeyRequests(TablePages pages, Evictor evictor, MapCounters
         // A value that has become shorter keeps a page rather than split its bucket, which needs more memory.
         bool keepsPage = oldPages > 0 && bytes > bucket.Entries.Free + oldBytes && set.Value.Length > NumberBytesMax;
         ValueShape shape =
-            bytes > Entry.InlineBytesMax || keepsPage ? ValueShape.Of(set.Value.Length, pages.AllowsFormat2) : default;
+            bytes > Entry.InlineBytesMax || keepsPage ? ValueShape.Of(set.Value.Length, scattered: true) : default;
         for (bytes = Entry.BytesOf(set, terms, shape); bytes > bucket.Entries.Free + oldBytes; bucket = BucketOf(set))
         {
             if (bucket.Depth == KeyHash.BucketBits)

@@ -87,9 +87,7 @@ internal sealed class Reclaimer(TablePages pages, Compactor compactor, Evictor e
                 await pages.Space.ShrinkAsync(end).ConfigureAwait(false);
         }
         long dueMs =
-            peak != Needed || !pages.AllowsFormat2
-                ? nowMs
-                : pages.Log.Buckets.Min(static bucket => bucket?.ExpiresMs ?? long.MaxValue);
+            peak != Needed ? nowMs : pages.Log.Buckets.Min(static bucket => bucket?.ExpiresMs ?? long.MaxValue);
         yield return dueMs == long.MaxValue ? dueMs : Math.Max(dueMs, nowMs) - nowMs + 1;
     }
 }

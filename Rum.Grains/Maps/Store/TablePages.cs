@@ -24,8 +24,6 @@ internal sealed class TablePages(IMapSegment segment, SplitLog log, BucketCache 
 
     public SplitLog Log => log;
 
-    public bool AllowsFormat2 => segment.AllowsFormat2;
-
     /// <summary>Whether <see cref="Space"/>, <see cref="Totals"/> and the buckets' bounds are known.</summary>
     public bool IsScanned { get; private set; }
 

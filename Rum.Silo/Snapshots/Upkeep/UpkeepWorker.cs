@@ -94,12 +94,9 @@ internal sealed partial class UpkeepWorker(
         if (_unreported is not null)
             await DecideAsync(_unreported, stop);
         _unreported = null;
-        UpkeepAnswer? duty = await AskDutyAsync(stop);
+        UpkeepAnswer duty = await AskDutyAsync(stop);
         bool configured = HasSchedule || SavesOnStop;
-        if (
-            duty is null
-            || !(configured || duty.InUse || duty.Disk is { Problem.Length: > 0 } or { HasSchedule: true })
-        )
+        if (!(configured || duty.InUse || duty.Disk is { Problem.Length: > 0 } or { HasSchedule: true }))
             return configured ? Pace.Look : Timeout.InfiniteTimeSpan;
         ClusterView view = membership.Map.View;
         string problem =
@@ -215,8 +212,7 @@ internal sealed partial class UpkeepWorker(
         }
     }
 
-    // Null while any silo is older than 0.3.
-    private async Task<UpkeepAnswer?> AskDutyAsync(CancellationToken stop)
+    private async Task<UpkeepAnswer> AskDutyAsync(CancellationToken stop)
     {
         UpkeepAnswer? all = null;
         do
@@ -225,8 +221,6 @@ internal sealed partial class UpkeepWorker(
                 new GetUpkeep(Self.Silo, all?.Holdings[^1].Snapshot ?? 0),
                 stop
             );
-            if (answer.Error is RumError.InvalidArgument or RumError.Incompatible)
-                return null;
             UpkeepAnswer page =
                 answer as UpkeepAnswer ?? throw new CouncilRefusedException(answer.Error, answer.Message);
             all = all is null ? page : all with { Holdings = [.. all.Holdings, .. page.Holdings], More = page.More };

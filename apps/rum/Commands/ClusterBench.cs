@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using Rum.Bench.Survey;
 using Rum.Cli.Output;
+using Rum.Cli.Survey;
 using Rum.Core.Council;
 
 namespace Rum.Cli.Commands;
@@ -9,7 +9,23 @@ namespace Rum.Cli.Commands;
 /// <summary><c>rum bench --cluster</c>: prints each silo's figures and what limits them.</summary>
 internal static class ClusterBench
 {
-    public static async Task<int> RunAsync(ClusterOptions options, ParseResult parsed)
+    public static System.CommandLine.Command Build()
+    {
+        var command = new ExampleCommand(
+            "bench",
+            "Measure each silo of a running cluster from this machine, and say what limits it",
+            "rum bench --cluster --machines machines.csv"
+        );
+        command.Options.Add(
+            new Option<bool>("--cluster") { Description = "Measure the running cluster (the default)" }
+        );
+        ClusterOptions options = new ClusterOptions().AddTo(command);
+        options.Json.Description = "Print one JSON object per silo instead of a table";
+        command.SetAction((parsed, _) => RunAsync(options, parsed));
+        return command;
+    }
+
+    private static async Task<int> RunAsync(ClusterOptions options, ParseResult parsed)
     {
         using CommandCouncil council = options.OpenCouncil(parsed, CancellationToken.None);
         ClusterView view = (await council.AskAsync<ViewAnswer>(new GetView(0))).View!;

@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Cli.Commands;
 
@@ -12,7 +13,7 @@ internal sealed class DamagedData(CommandCouncil council)
     /// </summary>
     public async Task<List<SegmentInfo>> FindNamedAsync()
     {
-        RecoveryStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status.Details?.Recovery
+        RecoveryStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status.Details.Recovery
             ?? throw new CommandFailedException(ExitCode.Failed, "--damaged needs an operator key");
         LossState[] recoverable = [.. Enum.GetValues<LossState>().Except([LossState.NoSnapshot, LossState.Unreadable])];
         HashSet<SegmentId> kept = [.. from it in status.Lost where recoverable.Contains(it.State) select it.Id];

@@ -41,7 +41,7 @@ internal static class PlaneCommand
                 if (parsed.GetValue(plane) is not null || parsed.GetValue(clustering) is not null)
                 {
                     // A cluster without a record stays static if only the provider is named.
-                    PlaneChoice present = status.Details!.Plane ?? PlaneChoice.Default with { Orleans = false };
+                    PlaneChoice present = status.Details.Plane ?? PlaneChoice.Default with { Orleans = false };
                     PlaneChoice choice = present.With(parsed.GetValue(plane), parsed.GetValue(clustering));
                     RefuseUnprepared(status, choice);
                     await council.DecideAsync(new SetPlane(choice));
@@ -54,17 +54,12 @@ internal static class PlaneCommand
     }
 
     private static async Task<ClusterStatus> DescribeAsync(CommandCouncil council) =>
-        (await council.AskAsync<StatusAnswer>(new Describe())).Status is { Details: not null } status
-            ? status
-            : throw new CommandFailedException(
-                ExitCode.Failed,
-                "the council's leader runs version 0.1, where each silo's --plane decides. Upgrade every silo first"
-            );
+        (await council.AskAsync<StatusAnswer>(new Describe())).Status;
 
     private static IEnumerable<(string Name, PlaneFacts? Facts)> Silos(ClusterStatus status) =>
         status
             .Members.Where(static it => it is { Member.State: MemberState.Up or MemberState.Draining, SilentMs: 0 })
-            .Select(it => (it.Member.Name, status.Details!.Silos.GetValueOrDefault(it.Member.Id)?.Plane));
+            .Select(it => (it.Member.Name, status.Details.Silos.GetValueOrDefault(it.Member.Id)?.Plane));
 
     private static void RefuseUnprepared(ClusterStatus status, PlaneChoice choice)
     {
@@ -145,7 +140,7 @@ internal static class PlaneCommand
             Report.Json(cluster.Plane!, ReportJson.Default.PlaneReport);
             return;
         }
-        PlaneChoice? record = status.Details!.Plane;
+        PlaneChoice? record = status.Details.Plane;
         Console.WriteLine(
             record is null ? "The cluster has no recorded plane, so silos run the static plane by default."
             : record.Orleans ? $"The cluster's plane is orleans, with clustering {record.ProviderName}."

@@ -4,6 +4,7 @@ using Rum.Core;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Usage;
 using Command = System.CommandLine.Command;
 
@@ -79,7 +80,7 @@ internal static class SessionCommands
         );
         if (next.Sessions is not [var found] || found.Id != session)
             return null;
-        int level = (await council.AskAsync<StatusAnswer>(new Describe())).Status.Details?.Level ?? 0;
+        int level = (await council.AskAsync<StatusAnswer>(new Describe())).Status.Details.Level;
         await council.DecideAsync(new CloseSession(session) { IsForced = level >= FeatureLevel.V05 });
         return $"{UserText.Printable(found.ClientName)}: session {session.Value} is closed, which frees "
             + ByteSize.Format(ReportMapper.Report(found).AnonymousBytes);
@@ -135,7 +136,7 @@ internal static class SessionCommands
             if (sessions[i].Id > fetchedUpTo)
             {
                 var next = new GetUsage(GetUsage.RowsMax, WithNames: true) { After = new(sessions[i].Id - 1) };
-                programs = (await council.UsageAsync(next))?.Programs.ToDictionary(static it => it.Session) ?? [];
+                programs = (await council.UsageAsync(next)).Programs.ToDictionary(static it => it.Session);
                 fetchedUpTo = programs.Keys.DefaultIfEmpty(ulong.MaxValue).Max();
             }
             if (programs.GetValueOrDefault(sessions[i].Id) is { Host.Length: > 0 } program)

@@ -73,9 +73,6 @@ internal static partial class SiloMemberCommands
     {
         ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
         MemberStatus silo = Find(status, name);
-        // Until every silo is upgraded there are no permits, and the operator must stop one silo at a time.
-        if (status.Details is not { Level: > FeatureLevel.Released })
-            return ReportMapper.CostOfEnd(status, silo);
         var permit = new CommandRequest(default, new PermitStop(silo.Member.Id, silo.Member.Incarnation));
         return (await council.AskAsync<CommandAnswer>(permit)).Result.Message;
     }

@@ -43,11 +43,6 @@ internal static partial class SiloMemberCommands
                 if (bypasses && !on)
                     throw new CommandFailedException(ExitCode.Usage, "--now cannot be combined with --undo");
                 ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
-                if (bypasses && status.Details is not { Level: >= FeatureLevel.V04 })
-                    throw new CommandFailedException(
-                        ExitCode.Failed,
-                        "--now needs RUM 0.4 on every silo. Stop the silo instead, after rum silo wait"
-                    );
                 string warned = on ? WarnOfCopies(ReportMapper.Report(status), silo.Member, "") : "";
                 if (bypasses && !new Survival(status).CanRepairWithout(Find(status, silo.Member.Name)))
                     Console.Error.WriteLine(

@@ -28,8 +28,6 @@ internal static class StatusCommands
                 ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
                 ClusterReport report = SiloUse.AddTo(ReportMapper.Report(status));
                 report = await new NameLookup(council.AskAnyAsync).AddToAsync(report);
-                if (status.Details is null)
-                    report = await SiloVersionQuery.AddToAsync(report, cancellation);
                 if (parsed.GetValue(options.Json))
                     Report.Json(report, ReportJson.Default.ClusterReport);
                 else

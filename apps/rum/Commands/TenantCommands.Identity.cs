@@ -137,7 +137,7 @@ internal static partial class TenantCommands
             string[] behind =
             [
                 .. from silo in status.Members
-                let facts = status.Details?.Silos.GetValueOrDefault(silo.Member.Id)
+                let facts = status.Details.Silos.GetValueOrDefault(silo.Member.Id)
                 where silo.Member.State != MemberState.Left
                 where facts is null || (facts.RootKeys > 0 && facts.TenantsDecree < changedIn)
                 select silo.Member.Name,

@@ -13,9 +13,9 @@ internal sealed class UpgradeWatch
     /// <summary>Says how many silos are older than this program; empty if none is.</summary>
     public string Missing(ClusterReport cluster)
     {
-        // A leader of version 0.1 reports no plane and no versions. A new leader lacks those of stopped silos.
+        // A new leader lacks the versions of stopped silos.
         SiloReport[] older = [.. cluster.Silos.Where(static silo => !IsCurrent(silo))];
-        _underWay |= cluster.Plane is null || older.Any(static it => it.State != "left" && it.Version is not null);
+        _underWay |= older.Any(static it => it.State != "left" && it.Version is not null);
 
         // In an upgrade, a silo that has left with its vote is restarting. At other times it may stay away for long.
         int missing = older.Count(silo =>

@@ -17,7 +17,6 @@ internal sealed class CrashDemo(DemoOptions options, string machines, string sil
             $"\nNow a crash, with a lease of {Lease} (by default 10s). A paused program would get another hour."
         );
         using Process victim = Start("hold");
-        using OrphanReaper reaper = OrphanReaper.Of(victim);
         try
         {
             await ExpectAsync(victim, "holding", stop);
@@ -38,7 +37,6 @@ internal sealed class CrashDemo(DemoOptions options, string machines, string sil
             $"After {since.Elapsed.TotalSeconds:0.0} s, it has expired. The silos hold {MemoryOf(usage)}."
         );
         using Process successor = Start("check");
-        using OrphanReaper second = OrphanReaper.Of(successor);
         try
         {
             await ExpectAsync(successor, "intact", stop);

@@ -30,7 +30,7 @@ internal sealed class DemoProgram(DemoOptions options, string machines)
 
     public static ProcessStartInfo Prepare(DemoOptions options, string machines, string argument)
     {
-        var start = new ProcessStartInfo(options.Program) { UseShellExecute = false, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(options.Program) { KillOnParentExit = true, RedirectStandardOutput = true };
         start.ArgumentList.Add(argument);
         start.Environment["RUM_MACHINES"] = machines;
         start.Environment["RUM_CACHE"] = $"{options.CacheMib}M";
@@ -43,7 +43,6 @@ internal sealed class DemoProgram(DemoOptions options, string machines)
     {
         ProcessStartInfo start = Prepare(options, machines, options.Mib.ToString(CultureInfo.InvariantCulture));
         using Process process = Process.Start(start)!;
-        using OrphanReaper reaper = OrphanReaper.Of(process);
         using CancellationTokenRegistration kill = stop.Register(() =>
         {
             if (!process.HasExited)

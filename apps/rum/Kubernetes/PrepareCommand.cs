@@ -7,6 +7,7 @@ using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.FastPath.Keys;
 using Rum.Silo.Reporting;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Cli.Kubernetes;
 

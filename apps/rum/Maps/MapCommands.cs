@@ -6,6 +6,7 @@ using Rum.Core;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
+using Rum.Silo.StateMachine;
 using Command = System.CommandLine.Command;
 
 namespace Rum.Cli.Maps;

@@ -190,9 +190,6 @@ internal sealed class RollBackCommand(CommandCouncil council, string? name, Canc
         RecoveryOf(await council.AskAsync<StatusAnswer>(new Describe()));
 
     private static RecoveryStatus RecoveryOf(StatusAnswer answer) =>
-        answer.Status.Details?.Recovery
-        ?? throw new CommandFailedException(
-            ExitCode.Failed,
-            "recovery needs RUM 0.2 on every silo, and an operator key"
-        );
+        answer.Status.Details.Recovery
+        ?? throw new CommandFailedException(ExitCode.Failed, "recovery needs an operator key");
 }

@@ -164,6 +164,6 @@ internal static class SnapshotCommands
     }
 
     private static async Task<bool> IsLastCopyAsync(CommandCouncil council, ulong snapshot) =>
-        (await council.AskAsync<StatusAnswer>(new Describe())).Status.Details?.Recovery is not null
+        (await council.AskAsync<StatusAnswer>(new Describe())).Status.Details.Recovery is not null
         && (await council.AskAsync<RetentionAnswer>(new GetRetention())).LastCopies.Contains(snapshot);
 }

@@ -13,20 +13,17 @@ namespace Rum.Cli.Top;
 /// </summary>
 /// <param name="Cluster">As in <c>rum status</c>.</param>
 /// <param name="Silos">What those say that can be asked, by id.</param>
-/// <param name="Sessions">Sessions with memory or traffic.</param>
 /// <param name="Segments">The segments with the most traffic.</param>
 internal sealed record TopSample(
     ClusterReport Cluster,
     IReadOnlyDictionary<int, LocalReport> Silos,
-    IReadOnlyList<SessionReport> Sessions,
     IReadOnlyList<SegmentReport> Segments
 )
 {
-    private const int SessionsMax = 1000,
-        SegmentsMax = 20,
+    private const int SegmentsMax = 20,
         UsageRows = 100;
 
-    /// <summary>Null if the leader runs a version before 0.3. Only then are there <see cref="Sessions"/>.</summary>
+    /// <summary>Who holds the memory.</summary>
     public UsageReport? Usage { get; init; }
 
     /// <summary>Pages a second over all silos, by what <paramref name="key"/> takes of a use.</summary>
@@ -55,14 +52,8 @@ internal sealed record TopSample(
         );
         var silos = said.Where(static one => one.Local is not null)
             .ToDictionary(static one => one.Id, static one => one.Local!);
-        UsageReport? usage = await council.UsageAsync(new GetUsage(UsageRows, WithNames: true));
-        List<SessionReport> sessions = await council.ListAsync<SessionsAnswer, SessionReport>(
-            usage is null ? SessionsMax : 0,
-            static after => new ListSessions(new SessionId(after), CouncilMachine.ListMax),
-            static answer => (answer.Sessions.Select(ReportMapper.Report), answer.More),
-            static session => session.Id
-        );
-        var sample = new TopSample(cluster, silos, sessions, []) { Usage = usage };
+        UsageReport usage = await council.UsageAsync(new GetUsage(UsageRows, WithNames: true));
+        var sample = new TopSample(cluster, silos, []) { Usage = usage };
         ClusterView view = (await council.AskAsync<ViewAnswer>(new GetView(0))).View!;
         var segments = new List<SegmentReport>();
         foreach (

@@ -43,12 +43,9 @@ internal static class TopText
             "",
             .. Silos(before, now, rows).Lines(width),
         ];
-        Dictionary<ulong, double> sessions = now.Rates(static use => use.Session),
-            segments = now.Rates(static use => use.Segment);
+        Dictionary<ulong, double> segments = now.Rates(static use => use.Segment);
         if (now.Usage is { } usage)
             lines.AddRange(UsageText.Lines(usage, width, rows));
-        if (now.Sessions.Count > 0)
-            lines.AddRange(["", .. Programs(now, sessions, rows).Lines(width)]);
         if (now.Segments.Count > 0)
             lines.AddRange(["", .. Segments(now, segments, rows).Lines(width)]);
         return lines;
@@ -139,32 +136,6 @@ internal static class TopText
                 ? string.Create(CultureInfo.InvariantCulture, $"{ns / 1000.0:#,0.0} us")
                 : "";
     }
-
-    private static TextTable Programs(TopSample now, Dictionary<ulong, double> rates, int rows) =>
-        new(
-            [
-                new Column("program") { Cut = Cut.First },
-                ">pages/s",
-                ">anonymous",
-                ">segments",
-                new Column("tenant") { Spare = 2, Cut = Cut.Last },
-                new Column("session", Right: true) { Spare = 1 },
-            ],
-            now.Sessions.OrderByDescending(session => rates.GetValueOrDefault(session.Id))
-                .ThenByDescending(static session => session.AnonymousBytes)
-                .Take(rows)
-                .Select(session =>
-                    (IReadOnlyList<string>)
-                        [
-                            session.Client,
-                            Number(rates.GetValueOrDefault(session.Id)),
-                            ByteSize.Format(session.AnonymousBytes),
-                            $"{session.Segments}",
-                            session.Tenant,
-                            $"{session.Id}",
-                        ]
-                )
-        );
 
     private static TextTable Segments(TopSample now, Dictionary<ulong, double> rates, int rows) =>
         new(

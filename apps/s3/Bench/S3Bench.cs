@@ -13,7 +13,7 @@ using Rum.Servers;
 namespace Rum.S3.Bench;
 
 /// <summary>
-/// Measures a server on a cluster, and by turns the plain one beside it: a line of JSON for each figure, as rum bench
+/// Measures a server on a cluster, and by turns the plain one beside it: a line of JSON for each figure, as rum-bench
 /// reads them.
 /// </summary>
 internal static class S3Bench
@@ -31,8 +31,6 @@ internal static class S3Bench
         (int port, int plainPort) = (FreePort(), FreePort());
         using Process server = Start("--machines", machines, "--name", Name, "--port", $"{port}", "--http", "off");
         using Process plain = Start("bench", "--plain", $"{plainPort}", "--directory", directory);
-        using OrphanReaper serverReaper = OrphanReaper.Of(server),
-            plainReaper = OrphanReaper.Of(plain);
         try
         {
             await Task.WhenAll(SaysAsync(server.StandardError, "serves"), SaysAsync(plain.StandardOutput, "serves"));
@@ -182,6 +180,7 @@ internal static class S3Bench
     {
         var start = new ProcessStartInfo(Environment.ProcessPath!)
         {
+            KillOnParentExit = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             Environment = { ["RUM_S3_ACCESS_KEY"] = Key.Id, ["RUM_S3_SECRET_KEY"] = Key.Secret },

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Rum.S3.Bench;
 
-/// <summary><c>rum-s3 bench</c>, which <c>rum bench --only s3</c> runs.</summary>
+/// <summary><c>rum-s3 bench</c>, which <c>rum-bench --only s3</c> runs.</summary>
 internal sealed class S3BenchCommand : Command
 {
     public S3BenchCommand()

@@ -63,7 +63,7 @@ internal sealed class MemoryCgroup : IDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return $"cannot limit memory below this cgroup ({e.Message}); "
-                + "run `systemd-run --scope -p Delegate=yes rum bench --only beside-swap`";
+                + "run `systemd-run --scope -p Delegate=yes rum-bench --only beside-swap`";
         }
     }
 

@@ -99,7 +99,7 @@ internal static class ProgramComparison
         if (figure.Counts is not { Length: > 0 } finished)
             return bar with { Text = why };
         // One failure must not hide how fast the other runs were.
-        double medianUs = Sample.Median(finished.Select(run => run.Seconds)) * 1e6;
+        double medianUs = Median.Of(finished.Select(run => run.Seconds)) * 1e6;
         string text = $"{FigureUnit.Time(medianUs)}; {why} in {figure.Runs - finished.Length} of {figure.Runs} runs";
         return bar with { Value = medianUs, Text = text };
     }

@@ -86,7 +86,7 @@ internal sealed class OrleansCalls(GrainCalls calls, IGrainFactory grains, strin
         Task load = AllSlotsAsync(session, name, uint.MaxValue / 2);
         while (!load.IsCompleted)
         {
-            await calls.RenewAsync([session.Value], default);
+            await grains.GetGrain<IClusterGrain>(0).RenewAsync([session.Value]);
             await Task.WhenAny(load, Task.Delay(TimeSpan.FromSeconds(2)));
         }
         await load;
@@ -146,7 +146,9 @@ internal sealed class OrleansCalls(GrainCalls calls, IGrainFactory grains, strin
         for (long end = Environment.TickCount64 + (seconds * 1000); Environment.TickCount64 < end; )
         {
             await timer.WaitForNextTickAsync();
-            await calls.RenewAsync([.. Enumerable.Range(0, each).Select(i => sessions[(at + i) % Sessions])], default);
+            await grains
+                .GetGrain<IClusterGrain>(0)
+                .RenewAsync([.. Enumerable.Range(0, each).Select(i => sessions[(at + i) % Sessions])]);
             at = (at + each) % Sessions;
         }
     }
@@ -178,7 +180,7 @@ internal sealed class OrleansCalls(GrainCalls calls, IGrainFactory grains, strin
         var open = new OpenSession(
             new UInt128((ulong)Random.Shared.NextInt64(), (ulong)Random.Shared.NextInt64()),
             "",
-            "rum bench",
+            "rum-bench",
             0
         );
         return ((SessionResult)(await calls.DecideAsync(default, open, default)).Result).Session;

@@ -77,7 +77,7 @@ internal static class ArraySteps
 
     private static string[] Client(BenchContext context, BenchServer silo, string loops, int mib) =>
         [
-            .. On(silo, [context.Server("rum"), "bench", "client", loops, "--machines", silo.MachinesFile]),
+            .. On(silo, [context.Server("rum-bench"), "client", loops, "--machines", silo.MachinesFile]),
             .. (string[])["--mib", $"{mib}", "--cache-mib", $"{CacheMib}"],
         ];
 

@@ -75,7 +75,7 @@ internal static class SnapshotSteps
             {
                 if (await council.AskAsync(new Describe(), default) is not StatusAnswer answer)
                     continue;
-                bool recovered = answer.Status.Details?.Recovery?.Recovered.Count > 0;
+                bool recovered = answer.Status.Details.Recovery?.Recovered.Count > 0;
                 if (recovered && begun == 0)
                     throw new BenchException("the recovery ended before the council answered");
                 if (recovered)

@@ -3,7 +3,7 @@ using Rum.Bench;
 
 namespace Rum.Cluster.Tests.Bench;
 
-/// <summary>The real <c>rum bench</c> with the programs that make built.</summary>
+/// <summary>The real <c>rum-bench</c> with the programs that make built.</summary>
 public sealed class BenchProcessTests
 {
     private const int SecondsMax = 240;
@@ -12,7 +12,7 @@ public sealed class BenchProcessTests
     private static RumProcess Start(params string[] arguments)
     {
         Needs.Installed(File.Exists(Path.Combine(Built, "bin", "bench", "curve")), "out/bin/bench (run make)");
-        return RumProcess.Start(["bench", "--out", Built, .. arguments]);
+        return RumProcess.StartBench(["--out", Built, .. arguments]);
     }
 
     [Fact]

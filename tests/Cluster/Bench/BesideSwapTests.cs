@@ -3,7 +3,7 @@ using Rum.Bench;
 
 namespace Rum.Cluster.Tests.Bench;
 
-/// <summary>The options and reports of <c>rum bench --only beside-swap</c>.</summary>
+/// <summary>The options and reports of <c>rum-bench --only beside-swap</c>.</summary>
 public sealed class BesideSwapTests
 {
     [Theory]
@@ -12,12 +12,13 @@ public sealed class BesideSwapTests
     [InlineData("beside-swap --variants other-network", "other-network needs --against")]
     [InlineData("beside-swap --variants rum --against nowhere", "among the --variants")]
     [InlineData("beside-swap --against nowhere", "has no bin/rum")]
+    [InlineData("kernel.touch --layout split", "cannot be measured with --layout split, only with one")]
     [InlineData("fault --variants rum", "need --only beside-swap")]
     public async Task Options_that_cannot_apply_are_refused(string arguments, string message)
     {
-        (int exit, _, string errors) = await RumProcess.RunAsync(["bench", "--only", .. arguments.Split(' ')]);
-        Assert.Equal(2, exit);
-        Assert.Contains(message, errors);
+        using RumProcess bench = RumProcess.StartBench(["--only", .. arguments.Split(' ')]);
+        Assert.Equal(2, await bench.ExitAsync());
+        Assert.Contains(message, bench.Errors);
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using Rum.Bench;
 
 namespace Rum.Cluster.Tests.Bench;
 
-/// <summary>The cluster of <c>rum bench size</c>, by what can be counted rather than timed.</summary>
+/// <summary>The cluster of <c>rum-bench size</c>, by what can be counted rather than timed.</summary>
 public sealed class ModelClusterTests
 {
     [Theory, InlineData(5), InlineData(60)]

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Rum.Bench.Survey;
+using Rum.Cli.Survey;
 
 namespace Rum.Cluster.Tests.Bench;
 
@@ -41,16 +41,6 @@ public sealed class SurveyTests
         Assert.NotEqual(0, silo.GetProperty("advice").GetArrayLength());
         (_, output, _) = await RumProcess.RunAsync("segment", "list", "--machines", cluster.Machines, "--json");
         Assert.DoesNotContain("\"id\"", output);
-    }
-
-    [Theory]
-    [InlineData("--quick cannot be combined with --cluster", "--cluster", "--quick")]
-    [InlineData("--machines needs --cluster", "--machines", "machines.csv")]
-    public async Task Options_of_the_other_mode_are_refused(string message, params string[] arguments)
-    {
-        (int exit, _, string errors) = await RumProcess.RunAsync(["bench", .. arguments]);
-        Assert.Equal(2, exit);
-        Assert.Contains(message, errors);
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-using Rum.Core.Paxos;
+using Rum.Silo.Paxos;
 using Rum.Silo.Storage;
 
 namespace Rum.Cluster.Tests.Council;

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
 using Rum.Silo.Council;
+using Rum.Silo.Paxos;
 using Rum.Silo.Storage;
 
 namespace Rum.Cluster.Tests.Council;

@@ -7,7 +7,8 @@ namespace Rum.Cluster.Tests.Council;
 /// <summary>The feature level rises when the last silo has been upgraded, and never earlier.</summary>
 public sealed class FeatureLevelTests : SeatTests
 {
-    private static readonly SiloFacts Upgraded = new("0.2.7", FeatureLevel.Supported);
+    private static readonly SiloFacts Upgraded = new("0.5.7", FeatureLevel.Supported),
+        Previous = new("0.4.0", FeatureLevel.V04);
 
     [Fact]
     public void A_new_cluster_has_the_level_from_its_first_join_and_keeps_it()
@@ -29,12 +30,25 @@ public sealed class FeatureLevelTests : SeatTests
         Result refused = Decide(new Join(new Member(default, "old", new(9), "old:1", "", "", "", "", "", 1, false)));
         Assert.Equal(RumError.Incompatible, refused.Error);
         Assert.Contains("no longer accepts older silos", refused.Message);
+        Assert.Contains("CHANGELOG.md", refused.Message);
         Assert.Equal(logged, first.Seat.Counters.Decree);
+    }
+
+    [Fact]
+    public void State_of_an_earlier_level_is_raised_although_a_member_has_not_reported()
+    {
+        Place first = Found();
+        Join(first, 2);
+        Assert.Equal(FeatureLevel.Released, Level(first));
+        Facts = Upgraded;
+        Upgrade(first, first);
+        Until(() => Level(first) == FeatureLevel.V04, "the level is that of 0.4.0");
     }
 
     [Fact]
     public void New_commands_wait_for_every_member_and_every_voter()
     {
+        Facts = Previous;
         Place first = Found(),
             second = Join(first, 2),
             third = Join(first, 3);
@@ -42,18 +56,15 @@ public sealed class FeatureLevelTests : SeatTests
         Facts = Upgraded;
         Upgrade(first, first);
         Upgrade(first, second);
-        Ask(first, new SiloHeartbeat(new SiloId(3), new Incarnation(103), 0));
-        Assert.Contains("0.1.0 on 127.0.0.1:3; 0.2.7 on", Assert.Single(Problems.Of(Report(first))));
+        Assert.Contains("0.4.0 on 127.0.0.1:3; 0.5.7 on", Assert.Single(Problems.Of(Report(first))));
 
         // A voter that has left still reads the log when it returns.
         Assert.Equal(RumError.None, Decide(new Leave(new SiloId(3), new Incarnation(103))).Error);
         ulong logged = first.Seat.Counters.Decree;
-        Result refused = Decide(new NewCommand());
+        Result refused = Decide(new CloseSession(new SessionId(1)) { IsForced = true });
         Assert.Equal(RumError.Incompatible, refused.Error);
         Assert.EndsWith("these silos first: 127.0.0.1:3.", refused.Message);
-        Assert.Equal((logged, FeatureLevel.Released), (first.Seat.Counters.Decree, Level(first)));
-
-        Assert.EndsWith("replaced: 127.0.0.1:3", Assert.Single(Report(first).Warnings));
+        Assert.Equal((logged, FeatureLevel.V04), (first.Seat.Counters.Decree, Level(first)));
 
         third.Restart(third.Name);
         Offer(first, third);
@@ -66,14 +77,9 @@ public sealed class FeatureLevelTests : SeatTests
             leader,
             new SiloHeartbeat(new SiloId((ushort)silo.Number), new Incarnation((ulong)silo.Number + 100), 0)
             {
-                Facts = Facts,
+                Facts = Upgraded,
             }
         );
 
-    private int Level(Place place) => Assert.IsType<StatusAnswer>(Ask(place, new Describe())).Status.Details!.Level;
-
-    private sealed record NewCommand : Command
-    {
-        internal override int RequiredLevel => FeatureLevel.V02;
-    }
+    private int Level(Place place) => Assert.IsType<StatusAnswer>(Ask(place, new Describe())).Status.Details.Level;
 }

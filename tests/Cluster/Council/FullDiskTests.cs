@@ -1,6 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
+using Rum.Silo.Paxos;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Council;

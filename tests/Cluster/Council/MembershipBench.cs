@@ -88,6 +88,7 @@ internal static class MembershipBench
             GetView => new ViewAnswer(RumError.None, "", 1, 1, ViewAlone()),
             ListSnapshots => new SnapshotsAnswer(RumError.None, "", 1, 1, [snapshot]),
             GetSnapshotDuty => new SnapshotDutyAnswer(RumError.None, "", 1, 1, [], false, [], []),
+            GetSnapshotExtras => new SnapshotExtrasAnswer(1, 1, [], []),
             _ => new CouncilAnswer(RumError.None, "", 1, 1),
         };
     }

@@ -1,5 +1,5 @@
-using Rum.Core.Paxos;
 using Rum.Core.Wire;
+using Rum.Silo.Paxos;
 
 namespace Rum.Cluster.Tests.Council;
 

@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging;
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Paxos;
 using Rum.Core.Sessions;
 using Rum.Silo.Council;
 using Rum.Silo.Logging;
+using Rum.Silo.Paxos;
 using Rum.Silo.Reporting;
 using Rum.Silo.Storage;
 

@@ -93,7 +93,7 @@ public sealed class SilentSessionTests : SeatTests
         Place place = Found();
         Until(
             () =>
-                Assert.IsType<StatusAnswer>(Ask(place, new Describe())).Status.Details!.Level == FeatureLevel.Supported,
+                Assert.IsType<StatusAnswer>(Ask(place, new Describe())).Status.Details.Level == FeatureLevel.Supported,
             "the level is raised"
         );
         SessionId stopped = ((SessionResult)Decide(new OpenSession(SessionNonce.Revocable(1), "", "test", 0))).Session;

@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Cluster.Tests.Council;
 

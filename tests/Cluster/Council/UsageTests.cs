@@ -3,6 +3,8 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Council.Codec;
 using Rum.Core.Wire;
+using Rum.Silo.Control;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Usage;
 
 namespace Rum.Cluster.Tests.Council;

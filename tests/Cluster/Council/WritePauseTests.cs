@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Cluster.Tests.Council;
 

@@ -19,10 +19,6 @@ public sealed class TopTests
             @"^rack7-a\S*…\S* +up +3 GiB .* 2,500 +200\b",
             Assert.Single(lines, static line => line.StartsWith("rack7-a", StringComparison.Ordinal))
         );
-        Assert.Matches(
-            "^redis-server:77 +1,500 ",
-            Assert.Single(lines, static line => line.StartsWith("redis", StringComparison.Ordinal))
-        );
         // The busiest first, on both silos together.
         Assert.Matches(@"^\(anonymous\) +9 +1,200 ", lines[^2]);
         Assert.Matches(@"^\(anonymous\) +4 +300 ", lines[^1]);
@@ -99,7 +95,6 @@ public sealed class TopTests
                 [1] = Local("s1", new UseReport(7, 9, 700), new UseReport(7, 4, 300)),
                 [2] = Local("s2", new UseReport(7, 9, 500)),
             },
-            [new SessionReport(7, "", "redis-server:77", 10_000, 2 * Gib, 2)],
             [Segment(4), Segment(9)]
         );
     }

@@ -10,21 +10,21 @@ public sealed class StuckCouncilTests
     public void A_turn_that_does_not_end_or_does_not_begin_is_a_stall_and_idleness_is_none()
     {
         long now = 100;
-        var turns = new SeatTurns(() => now);
-        Assert.True(turns.TryTake());
+        var turns = new VoterMailbox(() => now);
+        Assert.True(turns.TryAcquire());
         now += 7;
         Assert.Equal(7, turns.StalledNs);
 
-        turns.Give(long.MaxValue, well: true);
+        turns.Release(long.MaxValue, failed: false);
         now += 1000;
         Assert.Equal(0, turns.StalledNs);
 
-        Assert.True(turns.TryAsk(default, mayWork: false, out _));
+        Assert.True(turns.TryPost(default, mayAcquire: false, out _));
         now += 9;
         Assert.Equal(9, turns.StalledNs);
 
-        Assert.True(turns.TryTake());
-        turns.Give(now + 50, well: true);
+        Assert.True(turns.TryAcquire());
+        turns.Release(now + 50, failed: false);
         now += 53;
         Assert.Equal(3, turns.StalledNs);
     }

@@ -72,10 +72,6 @@ public sealed class CommandLineTests
     [InlineData("rum silo run --config /nonexistent.json", "cannot read the settings file /nonexistent.json")]
     [InlineData("rum status --silo banana", "--silo: 'banana' is not an IP address")]
     [InlineData(
-        "rum bench --only kernel.touch --layout split",
-        "kernel.touch cannot be measured with --layout split, only with one"
-    )]
-    [InlineData(
         "rum cluster init --data d --copies two",
         "Cannot parse argument 'two' for option '--copies'. Expected: Default number of copies"
     )]

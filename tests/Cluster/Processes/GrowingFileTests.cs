@@ -57,7 +57,7 @@ public sealed class GrowingFileTests : IDisposable
     [MemberData(nameof(Clusters))]
     public async Task The_library_of_the_previous_release_finds_every_extent(string sizes, int copies)
     {
-        _environment["LD_LIBRARY_PATH"] = await ReleaseBuilds.GetAsync("321941c7");
+        _environment["LD_LIBRARY_PATH"] = await ReleaseBuilds.GetAsync(ReleaseBuilds.Newest);
         await RunAsync("write", await StartAsync(sizes, copies));
     }
 

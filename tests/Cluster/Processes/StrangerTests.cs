@@ -92,7 +92,7 @@ public sealed class StrangerTests
             new GetView(0),
             new Describe(),
             new ListSegments(default, 10),
-            new JudgeLeases([new LeaseMark(session, 1)]),
+            new ReviewSessions([new SessionClaim(session, SessionStep.Expire, 1)]),
             new CommandRequest(
                 new RequestId(session, 0, 1),
                 new Allocate(session, default, 1 << 20, 1, SegmentFlags.None, default)

@@ -157,25 +157,9 @@ static void finds_none(void)
     finish();
 }
 
-/* While a silo is of an earlier release. */
-static void too_old(void)
-{
-    begin();
-    HASH_TYPE key = rum_key("never");
-    char *source = rum_alloc_segment(SIZE, NULL, NULL, 0);
-    CHECK(source != NULL, "rum_alloc_segment");
-    store(source, 10);
-    refused(source, &key, "Incompatible");
-    puts(rum_last_error());
-    CHECK(rum_open("never", RUM_READ, NULL) == NULL, "the refused clone exists");
-    expect(source, 10);
-    CHECK(rum_free(source) == 0, "rum_free");
-    finish();
-}
-
 static const struct test tests[] = {
     {"make", make},           {"check", check},           {"fills_up", fills_up},
-    {"is_killed", is_killed}, {"finds_none", finds_none}, {"too_old", too_old},
+    {"is_killed", is_killed}, {"finds_none", finds_none},
 };
 
 int main(int argc, char **argv) { return RUN(tests); }

@@ -169,18 +169,9 @@ static void calls(void)
     finish();
 }
 
-static void too_old(void)
-{
-    begin();
-    CHECK_NULL(rum_draft_clone("prices", NULL), "Incompatible");
-    CHECK_NULL(rum_draft("prices", PAGE, 0), "Incompatible");
-    CHECK(strstr(rum_last_error(), "publishing needs RUM 0.4 on every silo") != NULL, "the message");
-    finish();
-}
-
 int main(int argc, char **argv)
 {
     static const struct test tests[] = {{"writer", writer}, {"doomed", doomed}, {"reader", reader},
-                                        {"once", once},     {"calls", calls},   {"too_old", too_old}};
+                                        {"once", once},     {"calls", calls}};
     return RUN(tests);
 }

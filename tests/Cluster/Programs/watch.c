@@ -45,17 +45,8 @@ static void alone(void)
     CHECK(pthread_join(waiter, NULL) == 0, "pthread_join");
 }
 
-static void too_old(void)
-{
-    rum_segment_state state = {0};
-    begin();
-    CHECK_ERROR(rum_watch("prices", &state, -1), "Incompatible");
-    CHECK(strstr(rum_last_error(), "needs RUM 0.4 on every silo") != NULL, "the message");
-    finish();
-}
-
 int main(int argc, char **argv)
 {
-    static const struct test tests[] = {{"follow", follow}, {"alone", alone}, {"too_old", too_old}};
+    static const struct test tests[] = {{"follow", follow}, {"alone", alone}};
     return RUN(tests);
 }

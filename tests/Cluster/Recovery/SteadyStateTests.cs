@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Cluster.Tests.Recovery;
 

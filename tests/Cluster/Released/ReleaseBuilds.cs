@@ -6,7 +6,7 @@ namespace Rum.Cluster.Tests.Released;
 internal static class ReleaseBuilds
 {
     // eng/test.sh reads this line.
-    private const string Newest = "f305667e";
+    public const string Newest = "f305667e";
 
     private static readonly ConcurrentDictionary<string, Lazy<Task>> s_builds = new();
 

@@ -26,6 +26,9 @@ public sealed class ReleasedSurfaceTests
         RootCommand root = RumCommand.Build();
         foreach (string line in Read(release, "commands.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
+            // The benchmark suite is not shipped any more; the changelog has the upgrade step.
+            if (line.StartsWith("rum bench", StringComparison.Ordinal))
+                continue;
             Command? command = root;
             foreach (string word in line.Split(' ').Skip(1))
             {

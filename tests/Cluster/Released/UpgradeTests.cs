@@ -4,9 +4,8 @@ using Rum.Silo.Reporting;
 namespace Rum.Cluster.Tests.Released;
 
 /// <summary>
-/// A cluster of each release is upgraded silo by silo, under a program of that release which writes all the while. The
-/// first release had no keys and gets them on the way; later ones require them throughout. Building a release into
-/// artifacts/released takes minutes, so only make soak upgrades from the releases before the newest.
+/// A cluster of 0.4.0 is upgraded silo by silo, under a program of that release which writes all the while. One without
+/// keys gets them on the way. A cluster of an earlier release refuses this one.
 /// </summary>
 public sealed class UpgradeTests
 {
@@ -16,21 +15,14 @@ public sealed class UpgradeTests
     private readonly TestProcess?[] _silos = new TestProcess?[Silos];
 
     [Theory]
-    [InlineData("fe1bac8", "static", false)]
-    [InlineData("fe1bac8", "orleans", false)]
-    [InlineData("5ae6d45e", "static", true)]
-    [InlineData("5ae6d45e", "orleans", true)]
-    [InlineData("321941c7", "static", true)]
-    [InlineData("321941c7", "orleans", true)]
-    [InlineData("a914b0a0", "static", true)]
-    [InlineData("a914b0a0", "orleans", true)]
-    [InlineData("f305667e", "static", true)]
-    [InlineData("f305667e", "orleans", true)]
+    [InlineData("static", false)]
+    [InlineData("static", true)]
+    [InlineData("orleans", true)]
     [Trait("kind", "long")]
-    public async Task A_cluster_of_a_release_gets_this_version_and_keys(string release, string plane, bool hadKeys)
+    public async Task A_cluster_of_a_release_gets_this_version_and_keys(string plane, bool hadKeys)
     {
         using var directory = new TemporaryDirectory();
-        string old = await ReleaseBuilds.GetAsync(release),
+        string old = await ReleaseBuilds.GetAsync(ReleaseBuilds.Newest),
             machines = directory.File("machines.csv"),
             root = directory.File("cluster.key"),
             own = directory.File("web.key");
@@ -38,8 +30,6 @@ public sealed class UpgradeTests
         Assert.Equal(0, (await WarmRum.RunAsync("key", "init", root)).Exit);
         File.WriteAllText(own, (await WarmRum.RunAsync("key", "tenant", "web", "--key-file", root)).Output);
         string writes = NativeProgram.CompileOwn("replicas", directory),
-            versions = NativeProgram.CompileOwn("versions", directory),
-            clones = NativeProgram.CompileOwn("clones", directory),
             names = NativeProgram.CompileOwn("names", directory),
             small = NativeProgram.CompileOwn("leftovers", directory);
         var environment = new Dictionary<string, string>
@@ -58,7 +48,6 @@ public sealed class UpgradeTests
             for (int silo = 0; silo < Silos; silo++)
                 Start(silo, Path.Combine(old, "rum.dll"), directory, silo == 0 ? [.. before, "--init"] : before);
             await HealedAsync(machines, hadKeys ? root : "");
-            // Until then the first two releases open no session.
             if (plane == "orleans")
                 await Task.WhenAll(_silos.Select(static silo => silo!.SaysAsync("Orleans has joined")));
             // The program finds the library of its time first.
@@ -67,30 +56,8 @@ public sealed class UpgradeTests
                 new(environment) { ["LD_LIBRARY_PATH"] = old, ["RUM_START_TIMEOUT"] = "60" }
             );
             await writer.WaitForAsync("filled");
-            bool isBefore020 = release is "fe1bac8" or "5ae6d45e";
-            // These releases open sessions only through grains, and wait up to 20 s for one on a killed silo.
-            if (plane == "orleans" && isBefore020)
-                environment["RUM_START_TIMEOUT"] = "60";
-            string watch = NativeProgram.CompileOwn("watch", directory);
-            bool isBefore040 = release != "f305667e";
-            if (isBefore040)
-            {
-                using NativeProgram watcher = NativeProgram.Start(watch, environment, "too_old");
-                Assert.True(await watcher.ExitAsync() == 0, WithLogs(watcher.Output));
-            }
             for (int silo = 0; silo < Silos; silo++)
             {
-                if (isBefore040)
-                {
-                    using NativeProgram publisher = NativeProgram.Start(versions, environment, "too_old");
-                    Assert.True(await publisher.ExitAsync() == 0, WithLogs(publisher.Output));
-                }
-                // These releases have no clones.
-                if (isBefore020)
-                {
-                    using NativeProgram cloner = NativeProgram.Start(clones, environment, "too_old");
-                    Assert.True(await cloner.ExitAsync() == 0, WithLogs(cloner.Output));
-                }
                 using (NativeProgram namer = NativeProgram.Start(names, environment, "reopen"))
                     Assert.True(await namer.ExitAsync() == 0, WithLogs(namer.Output));
                 await _silos[silo]!.KillAsync();
@@ -112,6 +79,37 @@ public sealed class UpgradeTests
             );
             environment.Remove("RUM_START_TIMEOUT");
             Assert.Equal(0, await RunAsync(small, environment, own));
+        }
+        finally
+        {
+            foreach (TestProcess? silo in _silos)
+                silo?.Dispose();
+        }
+    }
+
+    [Fact]
+    [Trait("kind", "long")]
+    public async Task A_silo_does_not_start_in_a_cluster_of_an_earlier_release()
+    {
+        using var directory = new TemporaryDirectory();
+        string old = Path.Combine(await ReleaseBuilds.GetAsync("a914b0a0"), "rum.dll");
+        File.WriteAllLines(directory.File("machines.csv"), _ports.Select(static port => $"127.0.0.1:{port}"));
+        string[] options = ["--plane", "static", "--security", "none"];
+        try
+        {
+            for (int silo = 0; silo < Silos; silo++)
+                Start(silo, old, directory, silo == 0 ? [.. options, "--init"] : options);
+            await Task.WhenAll(_silos.Select(static silo => silo!.SaysAsync(" under the name ")));
+            await _silos[0]!.KillAsync();
+            foreach (bool hasLog in (bool[])[true, false])
+            {
+                if (!hasLog)
+                    Directory.Delete(directory.File("data-0"), recursive: true);
+                Start(0, RumProcess.Program, directory, options);
+                Assert.NotEqual(0, await _silos[0]!.ExitAsync());
+                Assert.Contains("\"Upgrading from an earlier release\" in CHANGELOG.md", _silos[0]!.Said);
+            }
+            Assert.All(_silos[1..], static silo => Assert.False(silo!.HasExited, silo.Said));
         }
         finally
         {

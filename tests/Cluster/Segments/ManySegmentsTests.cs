@@ -4,6 +4,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo;
 using Rum.Silo.Configuration;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Cluster.Tests.Segments;
 

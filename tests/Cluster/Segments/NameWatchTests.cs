@@ -3,6 +3,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Server;
 using Rum.Silo.Control;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Cluster.Tests.Segments;
 

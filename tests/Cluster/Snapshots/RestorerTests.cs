@@ -6,6 +6,7 @@ using Rum.Core.Snapshots;
 using Rum.Silo.Council;
 using Rum.Silo.Snapshots;
 using Rum.Silo.Snapshots.Files;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Cluster.Tests.Snapshots;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Rum.Core.Paxos;
+using Rum.Silo.Paxos;
 using Rum.Silo.Storage;
 
 namespace Rum.Cluster.Tests.Storage;

@@ -41,7 +41,7 @@ public sealed class GatewayTests
     {
         var answer = new GrainReply(0, "", 0, 0);
         int calls = 0;
-        GrainReply reply = await new GrainCalls(null!, TimeSpan.FromMinutes(1)).RetryAsync(
+        GrainReply reply = await new GrainRetry(TimeSpan.FromMinutes(1)).CallAsync(
             () => calls++ == 0 ? throw new OperationCanceledException() : Task.FromResult(answer),
             static reply => reply,
             TestContext.Current.CancellationToken

@@ -1,6 +1,7 @@
 using Orleans.Runtime;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Grains.Tests.InProcess;
 

@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Sessions;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Simulation.Client;
 

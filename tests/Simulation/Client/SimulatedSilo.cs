@@ -2,6 +2,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Drivers;
 using Rum.FastPath.Server;
+using Rum.Silo.StateMachine;
 using Rum.Tests.Simulated;
 
 namespace Rum.Simulation.Client;

@@ -1,6 +1,6 @@
 using Rum.Core.Council;
-using Rum.Core.Paxos;
 using Rum.Silo.Council;
+using Rum.Silo.Paxos;
 using Rum.Silo.Storage;
 using Rum.Simulation.Paxos;
 

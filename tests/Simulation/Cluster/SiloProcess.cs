@@ -63,9 +63,9 @@ internal sealed class SiloProcess
         if (machine.Disk is { } disk)
             Seat = TakeSeat(disk);
         _council = new SimulatedRouter(this, machine.Line, machine.Clock);
-        _control = new ControlPlane(() => machine.Line.Current, null, _log)
+        _control = new ControlPlane(new PlaneState(null, null, _log), () => machine.Line.Current, _log)
         {
-            Generation = () => _membership?.Map?.FrameGeneration ?? 0,
+            Map = () => _membership?.Map,
             ReadFile = request => _keeper!.OrphanReaper.ReadFile(request),
         };
         if (Seat != null)

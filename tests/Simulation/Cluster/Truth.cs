@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Council;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Storage;
 using Rum.Simulation.Pages;
 using Rum.Simulation.Paxos;

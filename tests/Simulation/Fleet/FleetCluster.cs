@@ -1,6 +1,7 @@
 using Rum.Core.Council;
 using Rum.FastPath.Drivers;
 using Rum.Silo.Reporting;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Storage;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;

@@ -3,6 +3,7 @@ using Rum.Core.Council;
 using Rum.FastPath.Client;
 using Rum.FastPath.Drivers;
 using Rum.Silo.Control;
+using Rum.Silo.StateMachine;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;
 using Rum.Simulation.Recovery;

@@ -1,6 +1,6 @@
 using Rum.Core;
-using Rum.Core.Paxos;
 using Rum.Core.Sessions;
+using Rum.Silo.Paxos;
 
 namespace Rum.Simulation.Paxos;
 

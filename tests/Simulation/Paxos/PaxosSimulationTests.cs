@@ -1,4 +1,4 @@
-using Rum.Core.Paxos;
+using Rum.Silo.Paxos;
 using Rum.Simulation.Pages;
 
 namespace Rum.Simulation.Paxos;

@@ -1,4 +1,4 @@
-using Rum.Core.Paxos;
+using Rum.Silo.Paxos;
 
 namespace Rum.Simulation.Paxos;
 

@@ -2,6 +2,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Server;
 using Rum.Silo.Snapshots.Files;
+using Rum.Silo.StateMachine;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;
 

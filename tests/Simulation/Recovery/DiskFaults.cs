@@ -2,6 +2,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Control;
 using Rum.Silo.Council;
+using Rum.Silo.StateMachine;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;
 

@@ -1,6 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
+using Rum.Silo.StateMachine;
 using Rum.Simulation.Client;
 using Rum.Simulation.Cluster;
 

@@ -3,6 +3,7 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Council.Codec;
 using Rum.Silo.Council;
+using Rum.Silo.StateMachine;
 using Rum.Silo.Storage;
 using Rum.Simulation.Cluster;
 using Rum.Simulation.Paxos;

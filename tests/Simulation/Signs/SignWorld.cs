@@ -12,7 +12,6 @@ internal enum BrokenObserver
     BelievesThePageThreadAlone,
     BelievesTheControlPlaneAlone,
     MixesUpLives,
-    BelievesWhoeverDoubts,
 }
 
 /// <summary>
@@ -61,8 +60,6 @@ internal sealed class SignWorld
 
     public int Faults { get; private set; }
 
-    public int Doubts { get; private set; }
-
     public int Noticed { get; private set; }
 
     private long ObservedNs => _broken == BrokenObserver.CountsItsOwnSleep ? _nowMs * Ms : _clock.NowNs;
@@ -76,9 +73,6 @@ internal sealed class SignWorld
             // Two silos are left in peace for the whole run: nobody may ever miss them.
             if (_random.Next(5000) == 0)
                 Fault(_silos[_random.Next(2, Silos)]);
-            // Others may doubt anybody, rightly or not.
-            if (_random.Next(2000) == 0)
-                Doubt(_silos[_random.Next(Silos)]);
             if (_random.Next(10_000) == 0)
                 _pagesBackMs = _nowMs + _random.Next(50, 8000);
             if (_random.Next(10_000) == 0)
@@ -106,15 +100,6 @@ internal sealed class SignWorld
         silo.Progress = 0;
         // The join is a decree: the leader knows of it at once.
         _table.Expect(silo.Id, silo.Life, ObservedNs);
-    }
-
-    private void Doubt(Silo silo)
-    {
-        Doubts++;
-        if (_broken == BrokenObserver.BelievesWhoeverDoubts)
-            _table.Doubt(silo.Id, silo.Life, ObservedNs);
-        else
-            _table.Probe(silo.Id, silo.Life, ObservedNs);
     }
 
     private void Fault(Silo silo)

@@ -56,14 +56,17 @@ public sealed class CouncilCodecTests
     public void Leases_travel_in_batches_up_to_their_limit()
     {
         byte[] buffer = new byte[RequestCodec.BytesMax];
-        SessionId[] sessions = [.. Enumerable.Range(1, LeaseMark.BatchMax).Select(i => new SessionId((ulong)i << 40))];
-        LeaseMark[] marks = [.. sessions.Select(s => new LeaseMark(s, s.Value + 1))];
+        SessionId[] sessions =
+        [
+            .. Enumerable.Range(1, SessionClaim.BatchMax).Select(i => new SessionId((ulong)i << 40)),
+        ];
+        SessionClaim[] claims = [.. sessions.Select(s => new SessionClaim(s, SessionStep.Expire, s.Value + 1))];
         int length = RequestCodec.Encode(buffer, new RenewLeases(sessions));
         Assert.True(RequestCodec.TryDecode(buffer.AsSpan(0, length), out CouncilRequest? renew));
         Assert.Equal(sessions, Assert.IsType<RenewLeases>(renew).Sessions);
-        length = RequestCodec.Encode(buffer, new JudgeLeases(marks));
+        length = RequestCodec.Encode(buffer, new ReviewSessions(claims));
         Assert.True(RequestCodec.TryDecode(buffer.AsSpan(0, length), out CouncilRequest? judge));
-        Assert.Equal(marks, Assert.IsType<JudgeLeases>(judge).Marks);
+        Assert.Equal(claims, Assert.IsType<ReviewSessions>(judge).Claims);
         Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length - 1), out _));
         length = RequestCodec.Encode(buffer, new RenewLeases([.. sessions, new SessionId(1)]));
         Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length), out _));
@@ -121,9 +124,9 @@ public sealed class CouncilCodecTests
             Assert.False(RequestCodec.TryDecode(buffer.AsSpan(0, length), out _));
             var proposal = new Proposal(new RequestId(new SessionId(1), 2, 3), command);
             var writer = new SpanWriter(buffer);
-            CommandCodec.Write(ref writer, proposal);
+            writer.Put(proposal, CommandRows.Proposal);
             var reader = new SpanReader(buffer.AsSpan(0, writer.Length));
-            Assert.Equal(proposal, CommandCodec.ReadProposal(ref reader));
+            Assert.Equal(proposal, reader.Get(CommandRows.Proposal));
             Assert.Equal(0, reader.Remaining);
         }
     }
@@ -169,7 +172,10 @@ public sealed class CouncilCodecTests
             if (answer is DropsAnswer drops)
                 Assert.Equal(drops.Drops, ((DropsAnswer)back).Drops);
             if (answer is StatusAnswer status)
-                Assert.Equal(OfferCodec.Attach(status.Status).Members, ((StatusAnswer)back).Status.Members);
+                Assert.Equal(
+                    status.Status.Members,
+                    ((StatusAnswer)back).Status.Members.Select(it => it with { Offer = SiloOffer.Full })
+                );
         }
     }
 

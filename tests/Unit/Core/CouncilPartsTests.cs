@@ -1,6 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Core.Council.Machine;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Tests.Unit.Core;
 

@@ -3,6 +3,7 @@ using FsCheck.Fluent;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Council.Codec;
+using Rum.Silo.StateMachine;
 using Result = Rum.Core.Council.Result;
 
 namespace Rum.Tests.Unit.Core;

@@ -1,4 +1,4 @@
-using Rum.Core.Council.Machine;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Tests.Unit.Core;
 

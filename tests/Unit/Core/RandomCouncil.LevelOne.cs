@@ -78,18 +78,16 @@ internal sealed partial class RandomCouncil
     private SiloOffer Offer() => new((uint)U64(), (uint)U64(), Bool());
 
     private SiloNews News() =>
-        new(
-            U64(),
-            Bool() ? new SparseReservation((long)U64(), U64(), Bool()) { Offer = Bool() ? Offer() : null } : null
-        )
+        new(U64(), new SparseReservation((long)U64(), U64(), Bool()))
         {
+            Offer = Offer(),
             Plane = Bool() ? Plane() : null,
         };
 
     private ClusterDetails ClusterDetails() =>
         new(_random.Next(3))
         {
-            Offers = Bool() ? Many(3, () => (Silo(), Offer())) : null,
+            Offers = Many(3, () => (Silo(), Offer())),
             Silos = Many(4, Silo).Distinct().ToDictionary(static silo => silo, _ => Facts()),
             Plane = Bool() ? Plane() : null,
             Risks = new LossRisks(Many(4, Silo), Many(4, Silo), (int)U64()),

@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo.StateMachine;
 using Result = Rum.Core.Council.Result;
 
 namespace Rum.Tests.Unit.Core;
@@ -15,7 +16,7 @@ internal sealed partial class RandomCouncil(int seed)
             0 => new GetView(U64(), Session()) { Changes = Bool(), RevokedUpTo = U64() },
             1 => new GetDrops(Silo(), Life(), U64()),
             2 => new Heartbeat(Session()),
-            3 => new SiloHeartbeat(Silo(), Life(), U64()) { Facts = Bool() ? Facts() : null },
+            3 => new SiloHeartbeat(Silo(), Life(), U64()) { Facts = Facts() },
             4 => new Describe { WithDetails = Bool() },
             5 => new ListSegments(Segment(), (int)U64()),
             6 => new ShowSegment(U128(), Segment()),
@@ -28,7 +29,7 @@ internal sealed partial class RandomCouncil(int seed)
             ]),
             10 => new ListSnapshots(),
             11 => new GetSnapshotDuty(U64(), Silo(), Segment()),
-            12 => new DoubtSilo(Silo(), Life()),
+            12 => new GetRetention(),
             13 => Bool() ? new ListTenants() : new GetSiloFacts(),
             14 => Bool() ? new ReadMembership() : new ListGateways(),
             15 => new ListNames(Session(), U128()),
@@ -112,7 +113,7 @@ internal sealed partial class RandomCouncil(int seed)
             4 => new SiloHeartbeatAnswer(error, message, decree, view, U64())
             {
                 Security = (SecurityRule)_random.Next(4),
-                News = Bool() ? News() : null,
+                News = News(),
             },
             5 => new StatusAnswer(error, message, decree, view, Status()),
             6 => new SegmentsAnswer(error, message, decree, view, Many(20, Info), Bool()),
@@ -258,7 +259,7 @@ internal sealed partial class RandomCouncil(int seed)
             Snapshot = Bool() ? Snapshot() : null,
             LastSnapshot = Bool() ? Snapshot() : null,
             Tenants = Many(3, () => new TenantStatus(Text(), Quota(), Quota())),
-            Details = Bool() ? ClusterDetails() : null,
+            Details = Bool() ? ClusterDetails() : Rum.Core.Council.ClusterDetails.None,
         };
 
     private SnapshotInfo Snapshot() =>

@@ -1,5 +1,7 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo.Control;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Tests.Unit.Core;
 
@@ -156,7 +158,6 @@ public sealed class RightsTests
             new CommandRequest(default, new PutMembershipRow(new MembershipRow("a", 1, "", 0, []), 0, 0)),
             new CommandRequest(default, new TouchMembershipRow("a", 0)),
             new CommandRequest(default, new RemoveMembershipRows([1])),
-            new JudgeLeases([]),
             new CountHeartbeats([]),
             new ReviewSessions([]),
             new RenewLeases([]),

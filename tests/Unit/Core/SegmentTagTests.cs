@@ -2,6 +2,8 @@ using System.Text;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Council.Codec;
+using Rum.Silo.Control;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Tests.Unit.Core;
 
@@ -84,7 +86,6 @@ public sealed class SegmentTagTests
             Assert.DoesNotMatch("users|client", _council.Machine.Objection(probe)?.Message + Say(probe).Message);
         var show = new ShowSegment(0, id) { WithTags = true };
         Assert.Null(Ask<SegmentAnswer>(Rights.As(KeyOwner.Of(other.Value), show)).Details!.Info.Tag);
-        Assert.Null(Ask<SegmentAnswer>(show.ReleasedForm!).Details!.Info.Tag);
         SegmentInfo own = Ask<SegmentAnswer>(Rights.As(KeyOwner.Of(creator.Value), show)).Details!.Info;
         Assert.Equal(("users", owner), (own.Tag!.Name, own.Tenant));
         Assert.StartsWith("dictionary 'users' is open", _council.Machine.Objection(new Free(default, id, 0))!.Message);

@@ -66,9 +66,9 @@ public sealed class SuspicionTests
         byte[] buffer = new byte[64];
         var writer = new SpanWriter(buffer);
         var said = new SuspectTogether([Life(_first), Life(_second)]);
-        CommandCodec.Write(ref writer, said);
+        writer.Put(said, CommandRows.AnyCommand);
         var reader = new SpanReader(buffer.AsSpan(0, writer.Length));
-        Assert.Equal(said.Silos, Assert.IsType<SuspectTogether>(CommandCodec.Read(ref reader)).Silos);
+        Assert.Equal(said.Silos, Assert.IsType<SuspectTogether>(reader.Get(CommandRows.AnyCommand)).Silos);
     }
 
     private SiloId[] Holders() =>

@@ -2,6 +2,7 @@ using System.Text;
 using Rum.Core;
 using Rum.Core.Council;
 using Rum.Core.Council.Codec;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Tests.Unit.Core;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo.StateMachine;
 
 namespace Rum.Tests.Unit.Core;
 

@@ -1,5 +1,6 @@
 using Rum.Core;
 using Rum.Core.Council;
+using Rum.Silo.Control;
 using static Rum.Tests.Unit.Core.VersionBench;
 
 namespace Rum.Tests.Unit.Core;

@@ -1,0 +1,1 @@
+return await Rum.Cli.Output.CommandLineRunner.RunAsync("rum-bench", Rum.Bench.BenchCommands.Build(), args);

@@ -28,7 +28,8 @@ internal static class FeatureLevel
 
     /// <summary>What to do about a silo or a program of an earlier release.</summary>
     public const string UpgradeStep =
-        "RUM 0.5 runs only with silos and programs of 0.4.0 or later; see \"Upgrading from an earlier release\" in CHANGELOG.md";
+        "RUM 0.5 runs only with silos and programs of 0.4.0 or later; "
+        + "see \"Upgrading from an earlier release\" in CHANGELOG.md";
 
     /// <summary>The product version of this build, without the commit.</summary>
     public static string ProductVersion { get; } =

@@ -44,7 +44,7 @@ internal sealed record SnapshotHeader(
     internal uint Version =>
         Extras is null ? SnapshotFormat.Version
         : Repeats is not null ? SnapshotFormat.RepeatVersion
-        : Shapes.HasTags(Segments) ? SnapshotFormat.TaggedVersion
+        : SnapshotShapes.HasTags(Segments) ? SnapshotFormat.TaggedVersion
         : SnapshotFormat.IndexedVersion;
 
     internal void Write(ref SpanWriter to)
@@ -56,17 +56,17 @@ internal sealed record SnapshotHeader(
         to.U64(Cut);
         to.String(Silo);
         to.U32((uint)RingShards);
-        to.PutList(Segments, Shapes.SavedSegment);
+        to.PutList(Segments, SnapshotShapes.SavedSegment);
         to.PutList(Shards, Shapes.ShardNumber);
         to.PutList(Lost, Shapes.ShardNumber);
         to.U32(Generation);
         if (Extras is null)
             return;
-        to.PutList(Extras.Unsaved, Shapes.SegmentNumber);
+        to.PutList(Extras.Unsaved, SegmentShapes.SegmentNumber);
         to.U32((uint)Extras.Tenants.Length);
         to.Raw(Extras.Tenants);
         if (Version >= SnapshotFormat.TaggedVersion)
-            to.Put(Segments, Shapes.TagsOf(Segments));
+            to.Put(Segments, SnapshotShapes.TagsOf(Segments));
         if (Repeats is not { } original)
             return;
         to.U64(original.Snapshot);
@@ -91,7 +91,7 @@ internal sealed record SnapshotHeader(
             from.U64(),
             from.String(),
             (int)from.U32(),
-            from.GetList(Shapes.SavedSegment),
+            from.GetList(SnapshotShapes.SavedSegment),
             from.GetList(Shapes.ShardNumber),
             from.GetList(Shapes.ShardNumber),
             version == 1 ? 0 : from.U32()
@@ -100,10 +100,10 @@ internal sealed record SnapshotHeader(
             Extras =
                 version < SnapshotFormat.IndexedVersion
                     ? null
-                    : new SnapshotExtras(from.GetList(Shapes.SegmentNumber), from.Raw(from.Count(1)).ToArray()),
+                    : new SnapshotExtras(from.GetList(SegmentShapes.SegmentNumber), from.Raw(from.Count(1)).ToArray()),
         };
         if (version >= SnapshotFormat.TaggedVersion)
-            header = header with { Segments = from.Get(Shapes.TagsOf(header.Segments)) };
+            header = header with { Segments = from.Get(SnapshotShapes.TagsOf(header.Segments)) };
         if (version >= SnapshotFormat.RepeatVersion)
             header = header with { Repeats = (from.U64(), from.U64()) };
         if (header.RingShards is < 2 or > 1 << 15)

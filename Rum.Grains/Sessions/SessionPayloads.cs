@@ -11,12 +11,12 @@ internal static class SessionPayloads
 {
     public static byte[] Encode(SessionStanding standing, ProgramStatus? status)
     {
-        Span<byte> buffer = stackalloc byte[Shapes.StandingBytesMax + 1 + Shapes.ProgramBytesMax];
+        Span<byte> buffer = stackalloc byte[SessionShapes.StandingBytesMax + 1 + SessionShapes.ProgramBytesMax];
         var to = new SpanWriter(buffer);
-        to.Put(standing, Shapes.Standing);
+        to.Put(standing, SessionShapes.Standing);
         to.Bool(status is not null);
         if (status is not null)
-            to.Put(status, Shapes.Program);
+            to.Put(status, SessionShapes.Program);
         Invariant.Check(!to.Overflowed);
         return buffer[..to.Length].ToArray();
     }
@@ -24,8 +24,8 @@ internal static class SessionPayloads
     public static (SessionStanding Standing, ProgramStatus? Status) DecodeStanding(byte[] bytes)
     {
         var from = new SpanReader(bytes);
-        SessionStanding standing = from.Get(Shapes.Standing);
-        ProgramStatus? status = from.Bool() ? from.Get(Shapes.Program) : null;
+        SessionStanding standing = from.Get(SessionShapes.Standing);
+        ProgramStatus? status = from.Bool() ? from.Get(SessionShapes.Program) : null;
         return from.Failed ? throw new InvalidDataException("a session's state cannot be decoded") : (standing, status);
     }
 

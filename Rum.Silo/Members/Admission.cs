@@ -61,7 +61,8 @@ internal sealed class Admission(Member self, ICouncil council)
         if (await FetchViewAsync(stop) is { } now && now.ClusterId != served.ClusterId)
             throw new SiloStartException(
                 $"the other silos now belong to cluster {now.ClusterId}, but this silo stores pages of "
-                    + $"cluster {served.ClusterId}, which no longer exists. Restart it to join them without those pages."
+                    + $"cluster {served.ClusterId}, which no longer exists. Restart it to join them "
+                    + "without those pages."
             );
     }
 

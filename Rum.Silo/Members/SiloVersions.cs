@@ -50,8 +50,8 @@ internal sealed class SiloVersions(SeatState seat)
             return new JoinResult(
                 RumError.Incompatible,
                 $"silo {join.Silo.Name} cannot join: this cluster has been upgraded to RUM "
-                    + $"{FeatureLevel.FirstVersionOf(Math.Max(level, FeatureLevel.V04))} and no longer accepts older silos. Upgrade the silo. "
-                    + $"{FeatureLevel.UpgradeStep}.",
+                    + $"{FeatureLevel.FirstVersionOf(Math.Max(level, FeatureLevel.V04))} and no longer accepts "
+                    + $"older silos. Upgrade the silo. {FeatureLevel.UpgradeStep}.",
                 seat.Machine.Decree,
                 default
             );

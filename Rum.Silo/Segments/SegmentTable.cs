@@ -218,13 +218,13 @@ internal sealed class SegmentTable(DecreeCounter decrees)
     public void WriteTags(ref SpanWriter to)
     {
         foreach (SegmentRecord segment in Values)
-            to.Put(segment.Tag, Shapes.TagOrNone);
+            to.Put(segment.Tag, SegmentShapes.TagOrNone);
     }
 
     public bool ReadTags(ref SpanReader from)
     {
         foreach (SegmentRecord segment in Values)
-            segment.Tag = from.Get(Shapes.TagOrNone);
+            segment.Tag = from.Get(SegmentShapes.TagOrNone);
         return !from.Failed;
     }
 

@@ -13,7 +13,7 @@ namespace Rum.Silo.Usage;
 internal sealed class ProgramTrack
 {
     public const int BytesMax =
-        Shapes.ProgramBytesMax + 9 + 1 + (RecentMax * Shapes.TotalsBytesMax) + 1 + (PointsMax * 3 * 5);
+        SessionShapes.ProgramBytesMax + 9 + 1 + (RecentMax * SessionShapes.TotalsBytesMax) + 1 + (PointsMax * 3 * 5);
 
     private const int PointsMax = (HistorySeconds * 1000 / StepMs) + 1;
     private const int StepMs = 3000;
@@ -48,11 +48,11 @@ internal sealed class ProgramTrack
     /// <summary>Null if the bytes are not a track.</summary>
     public static ProgramTrack? Read(ref SpanReader from, long nowNs)
     {
-        ProgramStatus status = from.Get(Shapes.Program);
+        ProgramStatus status = from.Get(SessionShapes.Program);
         long heardNs = nowNs - from.Get(Shapes.Count);
         var recent = new ProgramTotals[from.UpTo(RecentMax)];
         for (int i = 0; i < recent.Length; i++)
-            recent[i] = from.Get(Shapes.Totals);
+            recent[i] = from.Get(SessionShapes.Totals);
         var history = new PagingPoint[from.UpTo(PointsMax)];
         for (int i = 0; i < history.Length; i++)
             history[i] = from.Get(Point);
@@ -75,11 +75,11 @@ internal sealed class ProgramTrack
 
     public void Write(ref SpanWriter to, bool withHistory, long nowNs)
     {
-        to.Put(_status, Shapes.Program);
+        to.Put(_status, SessionShapes.Program);
         to.Put(nowNs - _heardNs, Shapes.Count);
         to.U8((byte)_recent.Length);
         foreach (ProgramTotals totals in _recent)
-            to.Put(totals, Shapes.Totals);
+            to.Put(totals, SessionShapes.Totals);
         PagingPoint[] history = withHistory ? History : [];
         to.U8((byte)history.Length);
         foreach (PagingPoint point in history)

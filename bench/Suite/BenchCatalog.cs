@@ -37,8 +37,6 @@ internal static class BenchCatalog
         .. CouncilSteps.All(),
         .. ReplicaSteps.All(),
         .. FailureSteps.All(),
-        .. LearningSteps.All(),
-        .. RecallSteps.All(),
         .. SnapshotSteps.All(),
         .. PeerSteps.All(),
         .. CurveSteps.All(),

@@ -24,9 +24,13 @@ public sealed class PathTests
         await program.SaysAsync("Its pages go over UDP");
         await program.SaysAsync("wrong 0");
         await cluster.Silo.WaitForErrorAsync("the link of DPDK port net_af_packet0 is down");
-        string status = await cluster.CommandAsync("status", "--json");
+        // The program tells the silo with its next probe.
+        string status = "";
+        await Eventually.Async(
+            async () => (status = await cluster.CommandAsync("status", "--json")).Contains("\"dpdk_fallbacks\": 1"),
+            "the silo reports the program"
+        );
         Assert.Contains("\"dpdk_links_down\": 1", status);
-        Assert.Contains("\"dpdk_fallbacks\": 1", status);
 
         cluster.Ip($"link set {SiloPort} up");
         await program.SaysAsync("go over DPDK again");

@@ -1,5 +1,9 @@
 using Rum.Core.Wire;
+using static Rum.Core.Council.Codec.SegmentShapes;
+using static Rum.Core.Council.Codec.SessionShapes;
 using static Rum.Core.Council.Codec.Shapes;
+using static Rum.Core.Council.Codec.SnapshotShapes;
+using static Rum.Core.Council.Codec.StatusShapes;
 
 namespace Rum.Core.Council.Codec;
 

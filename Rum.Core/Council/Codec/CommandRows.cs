@@ -1,6 +1,8 @@
 using Rum.Core.Wire;
 using static Rum.Core.Council.Codec.Access;
+using static Rum.Core.Council.Codec.SegmentShapes;
 using static Rum.Core.Council.Codec.Shapes;
+using static Rum.Core.Council.Codec.SnapshotShapes;
 
 namespace Rum.Core.Council.Codec;
 

@@ -84,7 +84,7 @@ internal sealed class Row<T>(byte kind, Access access, Shape<T> fields) : Row(ki
     public override bool IsOpenTo(KeyOwner tenant, object message) => OpenTo?.Invoke(tenant, (T)message) ?? false;
 }
 
-/// <summary>The kinds of one family of messages. A message is its kind's number, followed by that kind's fields.</summary>
+/// <summary>The kinds of one family of messages. A message is its kind's number, then its fields.</summary>
 internal sealed class MessageTable
 {
     private readonly Row?[] _byKind = new Row?[byte.MaxValue + 1];

@@ -1,6 +1,10 @@
 using Rum.Core.Wire;
 using static Rum.Core.Council.Codec.Access;
+using static Rum.Core.Council.Codec.SegmentShapes;
+using static Rum.Core.Council.Codec.SessionShapes;
 using static Rum.Core.Council.Codec.Shapes;
+using static Rum.Core.Council.Codec.SnapshotShapes;
+using static Rum.Core.Council.Codec.StatusShapes;
 
 namespace Rum.Core.Council.Codec;
 

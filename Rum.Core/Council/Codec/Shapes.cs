@@ -5,7 +5,7 @@ namespace Rum.Core.Council.Codec;
 /// <summary>
 /// The layouts of the parts of messages. Logs, checkpoints and snapshots store many of them, so none ever changes.
 /// </summary>
-internal static partial class Shapes
+internal static class Shapes
 {
     // Sums of such sizes cannot overflow.
     private const long SizeMax = 1L << 52;

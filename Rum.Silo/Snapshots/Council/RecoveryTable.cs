@@ -74,7 +74,7 @@ internal sealed class RecoveryTable(SiloTable silos, SegmentTable segments, Shar
 
     public void Write(ref SpanWriter to)
     {
-        to.PutList([.. _history], Shapes.Recovered);
+        to.PutList([.. _history], SnapshotShapes.Recovered);
         to.U32((uint)segments.Losses.Count);
         foreach ((ulong segment, SegmentLoss loss) in segments.Losses)
         {
@@ -94,7 +94,7 @@ internal sealed class RecoveryTable(SiloTable silos, SegmentTable segments, Shar
 
     public bool Read(ref SpanReader from)
     {
-        foreach (RecoveredSegment recovered in from.GetList(Shapes.Recovered))
+        foreach (RecoveredSegment recovered in from.GetList(SnapshotShapes.Recovered))
         {
             _history.Enqueue(recovered);
             _recovered = recovered.Number;

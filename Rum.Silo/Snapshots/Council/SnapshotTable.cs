@@ -315,8 +315,8 @@ internal sealed class SnapshotTable(
         to.U32((uint)_snapshots.Count);
         foreach (SnapshotRecord snapshot in _snapshots.Values)
         {
-            to.Put(snapshot.Info, Shapes.Snapshot);
-            to.PutList(snapshot.Segments, Shapes.SavedSegment);
+            to.Put(snapshot.Info, SnapshotShapes.Snapshot);
+            to.PutList(snapshot.Segments, SnapshotShapes.SavedSegment);
             to.U32((uint)snapshot.Shards.Count);
             foreach ((ushort shard, SiloSet savers) in snapshot.Shards)
             {
@@ -336,8 +336,8 @@ internal sealed class SnapshotTable(
         {
             var snapshot = new SnapshotRecord
             {
-                Info = from.Get(Shapes.Snapshot),
-                Segments = [.. from.GetList(Shapes.SavedSegment)],
+                Info = from.Get(SnapshotShapes.Snapshot),
+                Segments = [.. from.GetList(SnapshotShapes.SavedSegment)],
             };
             int shards = from.Count(3);
             for (int s = 0; s < shards && !from.Failed; s++)
@@ -351,13 +351,13 @@ internal sealed class SnapshotTable(
     public void WriteTags(ref SpanWriter to)
     {
         foreach (SnapshotRecord snapshot in Records.Where(static it => it.UnderWay))
-            to.Put(snapshot.Segments, Shapes.TagsOf(snapshot.Segments));
+            to.Put(snapshot.Segments, SnapshotShapes.TagsOf(snapshot.Segments));
     }
 
     public bool ReadTags(ref SpanReader from)
     {
         foreach (SnapshotRecord snapshot in Records.Where(static it => it.UnderWay))
-            snapshot.Segments = [.. from.Get(Shapes.TagsOf(snapshot.Segments))];
+            snapshot.Segments = [.. from.Get(SnapshotShapes.TagsOf(snapshot.Segments))];
         return !from.Failed;
     }
 

@@ -69,7 +69,7 @@ internal sealed class SnapshotUpkeep(
         foreach ((ushort silo, SnapshotDisk disk) in _disks)
         {
             to.U16(silo);
-            to.Put(disk, Shapes.Disk);
+            to.Put(disk, SnapshotShapes.Disk);
         }
         foreach (SnapshotRecord snapshot in snapshots.Records)
         {
@@ -90,7 +90,7 @@ internal sealed class SnapshotUpkeep(
     {
         snapshots.LastFailure = from.String();
         for (int left = from.Count(2 + 2 + 1); left > 0; left--)
-            _disks[from.U16()] = from.Get(Shapes.Disk);
+            _disks[from.U16()] = from.Get(SnapshotShapes.Disk);
         foreach (SnapshotRecord snapshot in snapshots.Records)
         {
             (snapshot.IsFull, snapshot.IsPartial) = (from.Bool(), from.Bool());

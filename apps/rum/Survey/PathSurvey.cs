@@ -38,7 +38,7 @@ internal sealed class PathSurvey : IDisposable
         _probe = new TransportProbe(_client, segment, pages: 1, depth: 1) { TimeoutNs = TimeoutNs };
     }
 
-    /// <summary>Adds the path's figures. Throws <see cref="CommandFailedException"/> if the silo does not answer.</summary>
+    /// <summary>Adds the path's figures. Throws if the silo does not answer.</summary>
     public SiloFigures AddTo(SiloFigures figures)
     {
         double lossPercent = LossPercent();

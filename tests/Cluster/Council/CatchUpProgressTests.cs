@@ -15,17 +15,17 @@ public sealed class CatchUpProgressTests
 {
     private const int Shards = 1200;
 
-    [Theory, InlineData(false, Shards), InlineData(true, 3)]
-    public async Task A_silo_shows_progress_while_it_reports_many_copied_shards(bool upgraded, int entries)
+    [Fact]
+    public async Task A_silo_shows_progress_while_it_reports_many_copied_shards()
     {
-        var council = new CountingCouncil(upgraded);
+        var council = new CountingCouncil();
         await MembershipBench.RunAsync(
             council,
-            (_, _) => MembershipBench.UntilAsync(() => council.TurnsAtReports.Count == entries, "all are reported"),
+            (_, _) => MembershipBench.UntilAsync(() => council.TurnsAtReports.Count == 3, "all are reported"),
             PretendCopiedAsync,
             () => council.Turns++
         );
-        Assert.InRange(council.TurnsAtReports.Distinct().Count(), 3, entries);
+        Assert.Equal(3, council.TurnsAtReports.Distinct().Count());
     }
 
     // Real copies finish one by one, so the silo would not reliably find them all in one turn.
@@ -38,7 +38,7 @@ public sealed class CatchUpProgressTests
         return Task.CompletedTask;
     }
 
-    private sealed class CountingCouncil(bool upgraded) : ICouncil
+    private sealed class CountingCouncil : ICouncil
     {
         public int Turns { get; set; }
 
@@ -46,9 +46,7 @@ public sealed class CatchUpProgressTests
 
         public Task<CouncilAnswer> AskAsync(CouncilRequest request, CancellationToken cancellation)
         {
-            if (!upgraded && request is CommandRequest { Command: CaughtUpTogether })
-                return Task.FromResult(new CouncilAnswer(RumError.InvalidArgument, "unreadable", 0, 0));
-            if (request is CommandRequest { Command: CaughtUp or CaughtUpTogether })
+            if (request is CommandRequest { Command: CaughtUpTogether })
                 TurnsAtReports.Enqueue(Turns);
             return Task.FromResult(
                 request is CommandRequest ? MembershipBench.Joined : new SiloHeartbeatAnswer(RumError.None, "", 0, 0, 0)

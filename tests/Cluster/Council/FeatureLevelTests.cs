@@ -56,6 +56,7 @@ public sealed class FeatureLevelTests : SeatTests
         Facts = Upgraded;
         Upgrade(first, first);
         Upgrade(first, second);
+        Ask(first, new SiloHeartbeat(new SiloId(3), new Incarnation(103), 0) { Facts = Previous });
         Assert.Contains("0.4.0 on 127.0.0.1:3; 0.5.7 on", Assert.Single(Problems.Of(Report(first))));
 
         // A voter that has left still reads the log when it returns.

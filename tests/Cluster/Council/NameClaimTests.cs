@@ -51,6 +51,7 @@ public sealed class NameClaimTests : SeatTests
     {
         Member copy = copied == "--name" ? Moved : Restarted with { Name = "other", HostId = "other" };
         _leader.Listens = true;
+        Ask(_leader, new SiloHeartbeat(default, copy.Incarnation, 0));
         for (int i = 0; i < 100; i++, Pass(Second))
         {
             Assert.Equal(RumError.None, Ask(_leader, new SiloHeartbeat(_id, Original.Incarnation, 0)).Error);

@@ -26,20 +26,6 @@ public sealed class TwoSiloTests(TwoSiloTests.Silos silos) : IClassFixture<TwoSi
     }
 
     [Fact]
-    public async Task A_silo_forwards_the_first_releases_report_of_a_copied_shard_instead_of_naming_the_leader()
-    {
-        using var follower = new RemoteCouncil(_cluster.Address(1), Eventually.Patience);
-        var report = new CaughtUp(new SiloId(1), new Incarnation(1), default, 1);
-        CouncilAnswer answer = await follower.AskAsync(new CommandRequest(default, report), default);
-        // Only the leader can tell that there is no such incarnation.
-        Assert.Equal(RumError.StaleView, Assert.IsType<CommandAnswer>(answer).Result.Error);
-        Assert.Equal(_cluster.Address(1), follower.Address);
-
-        await follower.AskAsync(new CommandRequest(default, report) { Carried = true }, default);
-        Assert.Equal(_cluster.Address(0), follower.Address);
-    }
-
-    [Fact]
     public async Task OnlyASiloThatIsNotNeededCanBeStopped()
     {
         (int exit, string output, string errors) = await WarmRum.RunAsync(

@@ -20,7 +20,6 @@ public sealed class PublishTests : IDisposable
     [Theory]
     [InlineData("orleans", "f305667e")]
     [InlineData("static", "f305667e")]
-    [InlineData("static", "f305667e")]
     public async Task Each_tenant_has_its_own_versions_and_a_released_program_gets_a_whole_one(
         string plane,
         string release

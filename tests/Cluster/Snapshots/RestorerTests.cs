@@ -163,6 +163,7 @@ public sealed class RestorerTests
     internal async Task Where_there_is_no_room_for_both_the_old_can_be_freed_first(Replacing replacing)
     {
         const long Most = 10L * Layout.ExtentSize;
+        _council.Say(default, new RaiseLevel(FeatureLevel.V04));
         SegmentId old = MakeOld(Most);
         // As the silo would.
         _council.After = command =>
@@ -233,13 +234,12 @@ public sealed class RestorerTests
     }
 
     [Theory]
-    [InlineData(FeatureLevel.V03, "table", null, "Add --tenant")]
-    [InlineData(FeatureLevel.V03, "files", "shop", "no segment or directory 'files' of tenant shop")]
-    [InlineData(FeatureLevel.V03, "table", "shopp", "no tenant 'shopp'")]
-    [InlineData(FeatureLevel.V02, "table", "shop", "closes all sessions")]
-    public async Task A_selection_that_cannot_be_restored_is_refused(int level, string name, string? tenant, string why)
+    [InlineData("table", null, "Add --tenant")]
+    [InlineData("files", "shop", "no segment or directory 'files' of tenant shop")]
+    [InlineData("table", "shopp", "no tenant 'shopp'")]
+    public async Task A_selection_that_cannot_be_restored_is_refused(string name, string? tenant, string why)
     {
-        ulong decree = _council.Say(default, new RaiseLevel(level)).Decree;
+        ulong decree = _council.Say(default, new RaiseLevel(FeatureLevel.V03)).Decree;
         Assert.Contains(why, (await Assert.ThrowsAsync<IOException>(() => ImportAsync(new([name], tenant)))).Message);
         Assert.Equal(decree, _council.Machine.Decree);
     }

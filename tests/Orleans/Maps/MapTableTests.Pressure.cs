@@ -16,7 +16,6 @@ public sealed partial class MapTableTests
         MapTable table = await OpenAsync();
         for (int round = 0; round < Soak.Or(3, 100); round++)
         {
-            _segment.AllowsFormat2 = round > 0;
             List<MapRequest> sets =
             [
                 .. Enumerable
@@ -34,11 +33,10 @@ public sealed partial class MapTableTests
             ];
             await table.ExecuteAsync(sets);
             sets.ForEach(set => model[KeyOf(set)] = set);
-            Assert.True(round > 0 || _segment.Stored[0].StartsWith("RUM map1"u8));
             await table.ExecuteAsync([
                 .. model.Keys.ToArray().Where(key => _random.Next(5) > 0 && model.Remove(key)).Select(Remove),
             ]);
-            (int before, _segment.AllowsFormat2) = (_segment.Pages, true);
+            int before = _segment.Pages;
             for (int rounds = 0; rounds < 2; )
             {
                 _segment.CrashRate = crashRate;
@@ -66,11 +64,10 @@ public sealed partial class MapTableTests
     }
 
     [Fact]
-    public async Task A_full_table_of_format_1_returns_its_memory_when_its_entries_expire()
+    public async Task A_full_table_returns_its_memory_when_its_entries_expire()
     {
-        (_segment.AllowsFormat2, _segment.PagesMax) = (false, 1200);
+        _segment.PagesMax = 1200;
         await FillAsync(await OpenAsync(), key => Set(key, 900) with { LifetimeMs = 500 });
-        _segment.AllowsFormat2 = true;
         MapTable table = await OpenAsync();
         long delayMs;
         while ((delayMs = await table.UpkeepStepAsync()) == 0) { }

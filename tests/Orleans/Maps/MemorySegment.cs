@@ -16,8 +16,6 @@ internal sealed class MemorySegment(Random random) : IMapSegment
 
     public bool IsLeased { get; set; } = true;
 
-    public bool AllowsFormat2 { get; set; } = true;
-
     public int Resizes { get; private set; }
 
     /// <summary>The probability that a transfer with writes fails.</summary>

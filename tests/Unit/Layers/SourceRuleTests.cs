@@ -46,7 +46,7 @@ public sealed partial class SourceRuleTests
     [Fact]
     public void No_class_spreads_over_more_than_four_files()
     {
-        Assert.Contains("Rum.Core.Council.CouncilMachine", PartialTypes(Sources));
+        Assert.Contains("Rum.Silo.StateMachine.CouncilMachine", PartialTypes(Sources));
         Assert.Empty(MoreOftenThan(FilesMax, PartialTypes(Sources)));
     }
 

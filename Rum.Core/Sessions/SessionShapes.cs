@@ -2,8 +2,8 @@ using Rum.Core.Wire;
 
 namespace Rum.Core.Council.Codec;
 
-/// <content>Sessions, and what their programs report.</content>
-internal static partial class Shapes
+/// <summary>The layouts of sessions, and what their programs report.</summary>
+internal static class SessionShapes
 {
     public const int StandingBytesMax = 1 + (4 * 10);
     public const int TotalsBytesMax = 7 * 9;

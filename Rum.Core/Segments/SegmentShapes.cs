@@ -2,8 +2,8 @@ using Rum.Core.Wire;
 
 namespace Rum.Core.Council.Codec;
 
-/// <content>Segments and their names.</content>
-internal static partial class Shapes
+/// <summary>The layouts of segments and their names.</summary>
+internal static class SegmentShapes
 {
     public static Shape<SegmentId> SegmentNumber => (ref f, it) => f.Of(it);
 

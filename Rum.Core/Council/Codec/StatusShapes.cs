@@ -1,9 +1,11 @@
 using Rum.Core.Wire;
+using static Rum.Core.Council.Codec.Shapes;
+using static Rum.Core.Council.Codec.SnapshotShapes;
 
 namespace Rum.Core.Council.Codec;
 
-/// <content>The status of silos and of the cluster.</content>
-internal static partial class Shapes
+/// <summary>The layouts of the status of silos and of the cluster.</summary>
+internal static class StatusShapes
 {
     // Set in the byte of the feature level.
     private const int DetailsMark = 0x80;

@@ -1,9 +1,11 @@
 using Rum.Core.Wire;
+using static Rum.Core.Council.Codec.SegmentShapes;
+using static Rum.Core.Council.Codec.Shapes;
 
 namespace Rum.Core.Council.Codec;
 
-/// <content>Snapshots, their upkeep, and recovery from them.</content>
-internal static partial class Shapes
+/// <summary>The layouts of snapshots, their upkeep, and recovery from them.</summary>
+internal static class SnapshotShapes
 {
     public static Shape<SnapshotInfo> Snapshot =>
         (ref f, it) =>
@@ -157,7 +159,7 @@ internal static partial class Shapes
                 f.Of(it?.Detail)
             );
 
-    private static Shape<RecoveryStatus> Losses =>
+    public static Shape<RecoveryStatus> Losses =>
         (ref f, it) =>
             new(
                 f.Byte(it?.Percent + 1, max: 101) - 1,

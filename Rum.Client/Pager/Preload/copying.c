@@ -47,6 +47,17 @@ static void copy_landed(const struct batch_tools *tools, long landing, uint32_t 
             control->outcomes[page + i] = PAGE_MISSING;
 }
 
+/*
+ * The pager may have read the program's changes together with the run's own. A marker planted after one of them would
+ * pass for a page that arrived later, so the pager then marks the run itself.
+ */
+static void mark_unless_changed(const struct batch_tools *tools, uint32_t page, uint32_t count)
+{
+    gate_leave(tools->control);
+    if (gate_await(tools->control)) batch_mark(tools, page, count);
+    else memset(&tools->control->unmarked[page], 1, count);
+}
+
 static long remap(const struct batch_tools *tools, long landing, uint32_t page, uint32_t count)
 {
     struct control *control = tools->control;
@@ -61,7 +72,7 @@ static long remap(const struct batch_tools *tools, long landing, uint32_t page, 
     control->landing = (uint64_t)landing;
     result = KERNEL(mremap, address, bytes, bytes, MREMAP_MAYMOVE | MREMAP_FIXED | MREMAP_DONTUNMAP, landing);
     control->landing = 0;
-    if (!kernel_failed(result)) batch_mark(tools, page, count);
+    if (!kernel_failed(result)) mark_unless_changed(tools, page, count);
     return result;
 }
 

@@ -23,10 +23,8 @@ internal interface ISegmentContent
 /// <summary>The contents that all handles of a segment in this process share. They are flushed when it exits.</summary>
 internal static class SegmentContents
 {
-    private const int ExitWaitMs = 3_000,
-        ExitWaitsMin = 3,
-        ExitWaitsMax = 10,
-        ExitProbeMs = 1_000;
+    // Longer than a failover takes.
+    private static readonly TimeSpan s_exitStall = TimeSpan.FromSeconds(5);
 
     private static readonly Dictionary<(object Session, SegmentId Id), Shared> All = [];
 
@@ -119,24 +117,25 @@ internal static class SegmentContents
 
     private static (object, SegmentId) KeyOf(RumSegment handle) => (handle.Session, handle.Id);
 
-    // On another thread, because a writer may hold its lock while a silo is away. A flush is awaited while it
-    // advances, and a stalled one for longer if the council answers.
+    // The flush ends by itself after the fault timeout, as does a writer that holds its lock while a silo is away.
     private static void FlushAtExit()
     {
         Task flush = Task.Run(static () => FlushAsync(null, CancellationToken.None));
-        long seen = 0;
-        for (int idle = 1; Task.WaitAny([flush], ExitWaitMs) < 0 && NativeSession.Exists; idle++)
+        if (Task.WaitAny([flush], s_exitStall) < 0)
         {
-            if (LibRum.rum_client_flush_progress() is var now && now != seen)
-                (seen, idle) = (now, 0);
-            if (idle == ExitWaitsMax || idle >= ExitWaitsMin && LibRum.rum_client_probe(ExitProbeMs, out _, out _) != 0)
-                break;
-        }
-        if (!flush.IsCompletedSuccessfully)
             Console.Error.WriteLine(
-                "rum: a dictionary could not be flushed at exit, and may open as of its last flush: "
-                    + (flush.Exception?.InnerException?.Message ?? "the silos did not answer in time.")
+                "rum: the exit waits until the silos have stored a dictionary. Check 'rum status'."
             );
+            Task.WaitAny(flush);
+        }
+        if (flush.IsCompletedSuccessfully)
+            return;
+        Console.Error.WriteLine(
+            "rum: a dictionary could not be flushed at exit, and may open as of its last flush: "
+                + flush.Exception?.InnerException?.Message
+        );
+        if (Environment.ExitCode == 0)
+            Environment.ExitCode = 1;
     }
 
     // Only a reader's segment is ever mapped again, and that has nothing to flush.

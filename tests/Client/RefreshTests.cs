@@ -106,12 +106,19 @@ public sealed class RefreshTests(Silo silo) : IDisposable
     }
 
     [Fact]
-    public async Task An_exit_names_the_segment_that_it_could_not_flush()
+    public async Task An_exit_that_gives_up_names_the_segment_and_fails()
     {
         Needs.Userfaultfd();
+        var settings = new Dictionary<string, string>
+        {
+            ["RUM_MACHINES"] = silo.Machines,
+            ["RUM_LEASE"] = "60",
+            ["RUM_FAULT_TIMEOUT"] = "8",
+        };
+        _writer = new(settings, "versions", _name);
         await WriteAsync(1, Bytes, " unflushed");
         using (silo.Stall())
-            await Writer.EndAsync();
+            Assert.Equal(1, await Writer.EndAsync());
         Assert.Contains($"'{_name}' could not be flushed at exit", Writer.Said);
     }
 

@@ -64,7 +64,7 @@ public sealed class ShutdownTests(Silo silo)
     }
 
     [Fact]
-    public async Task The_process_exits_and_reports_the_changes_that_it_could_not_flush()
+    public async Task The_process_says_that_its_exit_waits_and_ends_when_the_silo_is_back()
     {
         Needs.Userfaultfd();
         using var child = new Child(
@@ -73,9 +73,14 @@ public sealed class ShutdownTests(Silo silo)
             _name
         );
         await child.SaysAsync("written");
+        Task<int> exit;
         using (silo.Stall())
-            Assert.True(await child.StopAsync() == 3, child.Said);
-        Assert.Contains("could not be flushed at exit", child.Said);
+        {
+            exit = child.StopAsync();
+            await child.SaysAsync("the exit waits");
+        }
+        Assert.True(await exit == 3, child.Said);
+        Assert.DoesNotContain("could not be flushed at exit", child.Said);
     }
 
     private sealed class NoWaiting : TimeProvider

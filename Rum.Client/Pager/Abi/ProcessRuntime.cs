@@ -58,12 +58,12 @@ internal static class ProcessRuntime
         }
     }
 
-    /// <summary>Takes no lock: the thread that has it may never run again.</summary>
-    public static void EndAtExit()
+    /// <summary>Takes no lock: the thread that has it may never run again. False: changes may be lost.</summary>
+    public static bool EndAtExit()
     {
         RumRuntime? runtime = s_current;
         s_current = null;
-        runtime?.EndAtExit();
-        s_ending?.AwaitEndAtExit(static () => Starting.EnterScope().Dispose());
+        bool isFlushed = runtime?.EndAtExit() ?? true;
+        return (s_ending?.AwaitEndAtExit(static () => Starting.EnterScope().Dispose()) ?? true) && isFlushed;
     }
 }

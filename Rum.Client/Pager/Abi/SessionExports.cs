@@ -43,15 +43,15 @@ internal static unsafe class SessionExports
     }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_exit")]
-    private static void Exit()
+    private static int Exit()
     {
         try
         {
-            ProcessRuntime.EndAtExit();
+            return ProcessRuntime.EndAtExit() ? 0 : 1;
         }
         catch (Exception failure)
         {
-            LastError.Set(failure);
+            return LastError.Set(failure);
         }
     }
 

@@ -55,10 +55,19 @@ static void in_child(void)
 
 __attribute__((constructor)) static void watch_forks(void) { pthread_atfork(NULL, NULL, in_child); }
 
+/* Only such a handler learns the exit code. One that is registered during the exit runs after the destructors. */
+static void fail_exit(int code, void *unused)
+{
+    (void)unused;
+    if ((code & 0xff) != 0) return;
+    (void)fflush(NULL);
+    _exit(EXIT_FAILURE);
+}
+
 static void *end_session(void *unused)
 {
     rum_inside++;
-    rum_managed_exit();
+    if (rum_managed_exit() != 0 && on_exit(fail_exit, NULL) != 0) fail_exit(0, NULL);
     rum_inside--;
     return unused;
 }

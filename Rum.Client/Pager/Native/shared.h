@@ -52,7 +52,7 @@ int rum_managed_free(void *pointer);
 void rum_managed_return_half(int size_class);
 int rum_managed_init(const char *machines_csv, const int64_t *layout);
 int rum_managed_end(void);
-void rum_managed_exit(void);
+int rum_managed_exit(void);
 int rum_managed_space(uintptr_t *start, uint64_t *bytes);
 int rum_managed_serve_job(int listener);
 void *rum_managed_aligned_alloc(size_t alignment, size_t size);

@@ -1,12 +1,13 @@
 namespace Rum.Pager.Session;
 
 /// <summary>
-/// The flushes of a process that exits. They are awaited for as long as they make progress, and each that fails or is
-/// abandoned is reported.
+/// The flushes of a process that exits. They are awaited as a page fault is, and each that fails or is abandoned is
+/// reported.
 /// </summary>
 /// <param name="progress">Changes whenever a flush advances.</param>
 /// <param name="stall">How long it may stay the same.</param>
-internal sealed class ExitFlush(Func<long> progress, TimeSpan stall)
+/// <param name="stalled">Called after that time, once; the wait then has no limit. Null: the wait ends instead.</param>
+internal sealed class ExitFlush(Func<long> progress, TimeSpan stall, Action? stalled = null)
 {
     // Time is counted in waits, so a process that was suspended does not give up when it resumes.
     private const int WaitsPerStall = 20;
@@ -27,8 +28,17 @@ internal sealed class ExitFlush(Func<long> progress, TimeSpan stall)
         lock (_lock)
         {
             long seen = progress();
-            for (int next = 0, idle = 0; idle < WaitsPerStall && (next < _parts.Count || _running > 0); )
+            bool isEndless = false;
+            for (int next = 0, idle = 0; next < _parts.Count || _running > 0; )
             {
+                if (idle >= WaitsPerStall && !isEndless)
+                {
+                    if (stalled is null)
+                        break;
+                    stalled();
+                    isEndless = true;
+                }
+
                 // A flush that waits for its silo must not hold up those of other silos.
                 if (next < _parts.Count && _running < (idle > 0 ? RunningMax : 1))
                 {
@@ -41,13 +51,13 @@ internal sealed class ExitFlush(Func<long> progress, TimeSpan stall)
                 (idle, seen) = (hasEnded || now != seen ? 0 : idle + 1, now);
             }
 
-            string stalled = $"the silos acknowledged nothing for {stall.TotalSeconds:F0} s. Check 'rum status'.";
+            string timeout = $"the silos acknowledged nothing for {stall.TotalSeconds:F0} s. Check 'rum status'.";
             return
             [
                 .. from part in _parts
                 where !part.IsFlushed
                 select $"rum: {part.What} could not be flushed at exit, so changes since the last flush may be lost: "
-                    + (part.Failure ?? stalled),
+                    + (part.Failure ?? timeout),
             ];
         }
     }

@@ -6,8 +6,12 @@ namespace Rum.Pager.Session;
 // How a runtime is taken apart: by rum_end, or as the process exits without it.
 internal sealed partial class RumRuntime
 {
+    private const string ExitWaits =
+        "rum: the exit waits until the silos have stored the last changes. Check 'rum status'. "
+        + "RUM_FAULT_TIMEOUT limits this wait.";
+
     // Longer than a failover takes.
-    private static readonly TimeSpan ExitStall = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ExitStall = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(3);
 
@@ -26,32 +30,31 @@ internal sealed partial class RumRuntime
             _workers.Run(EndHere);
     }
 
-    /// <summary>
-    /// Writes named segments back for as long as that makes progress: a silo that is away must not keep the process.
-    /// </summary>
-    public void EndAtExit()
+    /// <summary>Writes named segments back, waiting as a page fault does. False: changes may be lost.</summary>
+    public bool EndAtExit()
     {
         if (_workers is null)
-            return;
+            return true;
         ExitFlush exit = NewExitFlush();
         _files.AddTo(exit);
         foreach (MappedSegment segment in Segments.NamedAndWritable())
             exit.Add(segment.Title, _workers.Post, () => FlushAtExit(segment));
         if (_revoked.HasLostChanges)
             exit.Add("a revoked segment", _workers.Post, _revoked.ThrowIfChangesAreLost);
-        Array.ForEach(exit.Run(), Host.Say);
+        bool isFlushed = Run(exit);
         if (!_session.IsEnded)
             _workers.Run(() => Farewell.Prepare(_session), FarewellTimeout);
+        return isFlushed;
     }
 
     /// <summary>The same while another thread is in <see cref="End"/>.</summary>
-    public void AwaitEndAtExit(Action awaitEnd)
+    public bool AwaitEndAtExit(Action awaitEnd)
     {
         if (_workers is null || !Segments.NamedAndWritable().Any())
-            return;
+            return true;
         ExitFlush exit = NewExitFlush();
         exit.Add("the named segments that rum_end was closing", _workers.Post, awaitEnd);
-        Array.ForEach(exit.Run(), Host.Say);
+        return Run(exit);
     }
 
     /// <summary>Writes named segments back, however long that takes; they stay mapped.</summary>
@@ -61,8 +64,17 @@ internal sealed partial class RumRuntime
             Failures.Check(_pager.Flush(segment.Address, segment.Bytes), $"{segment.Title} could not be written back");
     }
 
+    private static bool Run(ExitFlush exit)
+    {
+        string[] losses = exit.Run();
+        Array.ForEach(losses, Host.Say);
+        return losses.Length == 0;
+    }
+
     private ExitFlush NewExitFlush() =>
-        new(() => FlushProgress, Settings.FaultTimeout > TimeSpan.Zero ? Settings.FaultTimeout : ExitStall);
+        Settings.FaultTimeout > TimeSpan.Zero
+            ? new(() => FlushProgress, Settings.FaultTimeout)
+            : new(() => FlushProgress, ExitStall, static () => Host.Say(ExitWaits));
 
     private void FlushAtExit(MappedSegment segment)
     {

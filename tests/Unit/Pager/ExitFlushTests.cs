@@ -23,6 +23,25 @@ public sealed class ExitFlushTests
     }
 
     [Fact]
+    public void Without_a_timeout_a_stall_is_reported_once_and_the_wait_goes_on()
+    {
+        Action finish = null!;
+        int ticks = 0,
+            stalls = 0;
+        var exit = new ExitFlush(Progress, TimeSpan.Zero, () => stalls++);
+        exit.Add("stalled", work => finish = work, static () => { });
+        Assert.Empty(exit.Run());
+        Assert.Equal(1, stalls);
+
+        long Progress()
+        {
+            if (++ticks == 1000)
+                finish();
+            return 0;
+        }
+    }
+
+    [Fact]
     public void Stalled_and_failed_flushes_are_reported_and_do_not_stop_the_others()
     {
         var exit = new ExitFlush(static () => 0, TimeSpan.Zero);

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Rum.Core.Council;
 using Rum.FastPath.Keys;
+using Rum.FastPath.Linux;
 using Rum.Silo.Configuration;
 using Rum.Silo.Storage;
 
@@ -19,19 +20,41 @@ public sealed partial class SiloNode
     // In the data directory of a silo whose cluster wants keys: it isn't started without one by mistake.
     private const string SecuredFileName = "secured";
 
-    // In the data directory of a silo that looks for its key on loopback too. The Debian package creates it.
-    private const string UseKeyFileName = "use-key";
-
     private KeyFileWatch? _keyFile;
     private bool _saidSecured;
 
     /// <summary>Its keys and what it does with peers that have none, as of now; null: it has no keys.</summary>
     internal SealPolicy? Security { get; private set; }
 
+    /// <summary>
+    /// For a silo that its cluster has refused for lack of a key: the settings with the key that a silo of the same
+    /// user offers on this machine, or null. A data directory gets a copy, because this silo may start first next time.
+    /// </summary>
+    internal static SiloSettings? WithNearbyKey(SiloSettings settings)
+    {
+        if (!settings.FindsKey || NearbyKeys.Find(settings.Silos.Except([settings.Self])) is not { } offered)
+            return null;
+        try
+        {
+            string key = File.ResolveLinkTarget(offered, returnFinalTarget: true)!.FullName;
+            if (settings.DataDirectory is not { } data)
+                return settings with { KeyFile = key, Security = SealRule.Require };
+            Directory.CreateDirectory(data, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            using DurableFile copy = DurableFile.Begin(Path.Combine(data, KeyFileName));
+            copy.Stream.Write(File.ReadAllBytes(key));
+            copy.Commit();
+            return settings;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new SiloStartException($"cannot take the cluster's key from {offered}: {e.Message}", e);
+        }
+    }
+
     /// <summary>The settings with the key that the silo finds by itself, where it is to look for one.</summary>
     private static SiloSettings WithKey(SiloSettings settings)
     {
-        if (!settings.FindsKey)
+        if (!settings.FindsKey || settings.KeyFile is not null)
             return settings;
         try
         {
@@ -61,11 +84,8 @@ public sealed partial class SiloNode
     private static string? FindKey(SiloSettings settings)
     {
         if (settings.Dev)
-            return ClusterKeys.WhyUnusable is null ? FindOwnKey(settings) : null;
+            return ClusterKeys.WhyUnusable is null ? NearbyKeys.OfDevelopment() : null;
         if (settings.DataDirectory is not { } data)
-            return null;
-        // Where only this machine reaches it, it may be one of several that were never told of a key.
-        if (IPAddress.IsLoopback(settings.Listen.Address) && !File.Exists(Path.Combine(data, UseKeyFileName)))
             return null;
         string file = Path.Combine(data, KeyFileName);
         if (File.Exists(file))
@@ -77,20 +97,6 @@ public sealed partial class SiloNode
         Directory.CreateDirectory(data, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         ClusterKeys.Create(file);
         return file;
-    }
-
-    private static string? FindOwnKey(SiloSettings settings)
-    {
-        try
-        {
-            return NearbyKeys.OfDevelopment();
-        }
-        catch (KeyFileException) when (IPAddress.IsLoopback(settings.Listen.Address))
-        {
-            // Without a directory of its own it has no shared memory either, and serves this machine as it did before
-            // there were keys; rum status says so.
-            return null;
-        }
     }
 
     /// <summary>Has this process speak by its key, and says what holds.</summary>
@@ -122,11 +128,6 @@ public sealed partial class SiloNode
             LogSealed(_settings.KeyFile!);
         else if (!IPAddress.IsLoopback(_settings.Listen.Address))
             LogNoKeys(_settings.Listen);
-        else if (
-            _settings is { FindsKey: true, KeyFile: null, DataDirectory: { } data }
-            && File.Exists(Path.Combine(data, KeyFileName))
-        )
-            LogIgnoresKey(Path.Combine(data, KeyFileName));
     }
 
     /// <summary>Does with who has no key what the council has decreed, where it has; without a restart.</summary>
@@ -228,14 +229,6 @@ public sealed partial class SiloNode
             + "docs/operating/security.md"
     )]
     private partial void LogNoKeys(IPEndPoint address);
-
-    [LoggerMessage(
-        29,
-        LogLevel.Warning,
-        "the cluster key {File} is not used, because this silo listens on loopback: any local user can read, change "
-            + "and free all memory, and manage the cluster. Pass it with --key-file, or confirm with --security none"
-    )]
-    private partial void LogIgnoresKey(string file);
 
     [LoggerMessage(
         20,

@@ -5,7 +5,7 @@ namespace Rum.FastPath.Linux;
 
 /// <summary>
 /// Replaces or creates a file so that a crash leaves the whole old one or the whole new one. Without
-/// <see cref="Commit"/>, disposing it changes nothing. One task.
+/// <see cref="Commit"/>, disposing it changes nothing. Only its owner can read the new file. One task.
 /// </summary>
 internal sealed partial class DurableFile : IDisposable
 {
@@ -15,21 +15,16 @@ internal sealed partial class DurableFile : IDisposable
     private DurableFile(string path, string suffix, FileStreamOptions options, bool ownsDirectory)
     {
         (_path, _ownsDirectory) = (Path.GetFullPath(path), ownsDirectory);
-        (options.Access, options.Share) = (FileAccess.Write, FileShare.None);
+        (options.Access, options.Share, options.UnixCreateMode) = (FileAccess.Write, FileShare.None, PrivateFile.Mode);
         Stream = new FileStream(_path + suffix, options);
     }
 
     /// <summary>Takes the new contents.</summary>
     public FileStream Stream { get; }
 
-    /// <summary>For a path that a user chose, whose directory others may write. The umask applies.</summary>
-    public static DurableFile Begin(string path, UnixFileMode? mode = null) =>
-        new(
-            path,
-            $".{Path.GetRandomFileName()}.part",
-            new() { Mode = FileMode.CreateNew, UnixCreateMode = mode },
-            ownsDirectory: false
-        );
+    /// <summary>For a path that a user chose, whose directory others may write.</summary>
+    public static DurableFile Begin(string path) =>
+        new(path, $".{Path.GetRandomFileName()}.part", new() { Mode = FileMode.CreateNew }, ownsDirectory: false);
 
     /// <summary>For a directory that this process has locked. It overwrites what a crash has left.</summary>
     public static DurableFile BeginInOwnDirectory(string path) =>

@@ -1,5 +1,7 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 using Rum.Cli;
+using Rum.FastPath.Keys;
 using Rum.S3.Http;
 using Rum.S3.Operations;
 using Rum.S3.Signing;
@@ -26,7 +28,7 @@ internal static class S3Program
         await using ObjectStore store = await ObjectStore.OpenAsync(start.Directory, pulse, settings.FirstKey, logger);
         // Said once, and kept with the data: so before anything else can go wrong.
         if (store.FirstKey is { } made && settings.FirstKey is null)
-            Console.WriteLine($"access key {made.Id}\nsecret key {made.Secret}");
+            Console.WriteLine(Tell(made, settings.Server.Address));
         List<AccessKey> stays = [.. store.Metadata.Read(static tables => tables.AccessKeys()), .. settings.Keys];
         if (settings.FirstKey is { } said)
             stays.Add(said);
@@ -66,6 +68,15 @@ internal static class S3Program
         S3Log.Serves(logger, settings.Server.Name, settings.Server.Address);
         await start.Ended;
         S3Log.Stops(logger);
+    }
+
+    // Output that is not a terminal may be a log or a journal.
+    private static string Tell(AccessKey key, IPEndPoint address)
+    {
+        string text = $"access key {key.Id}\nsecret key {key.Secret}";
+        return !Console.IsOutputRedirected ? text
+            : NearbyKeys.TryOfferPassword(address, text) is { } file ? $"the new store's credentials are in {file}"
+            : "the new store's credentials cannot be saved; restart with RUM_S3_ACCESS_KEY and RUM_S3_SECRET_KEY";
     }
 
     private static Dictionary<string, long> Count(ObjectStore store)

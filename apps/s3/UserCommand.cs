@@ -4,6 +4,7 @@ using System.Xml.Linq;
 using Rum.Cli;
 using Rum.Cli.Commands;
 using Rum.Cli.Output;
+using Rum.FastPath.Linux;
 using Rum.S3.Http;
 using Rum.S3.Operations;
 using Rum.S3.Signing;
@@ -79,6 +80,7 @@ internal sealed class UserCommand : Command, IExamples
                     UserOperations.Path,
                     $"{id} {key} {string.Join(' ', parsed.GetValue(rights) ?? [])}"
                 );
+                PrivateFile.RestrictOutput();
                 Console.WriteLine($"access key {id}\nsecret key {key}");
                 if (parsed.GetValue(rights) is not { Length: > 0 })
                     await Console.Error.WriteLineAsync(

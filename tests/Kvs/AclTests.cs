@@ -148,10 +148,7 @@ public sealed class AclTests(SharedServer server, SharedSilo silo) : IClassFixtu
             File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupWrite);
             Assert.Equal("+OK\n+OK\n", client.Ask("ACL", "SAVE") + client.Ask("ACL", "LOAD"));
             Assert.Equal(before, await old.ReadToEndAsync());
-            Assert.Equal(
-                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupWrite,
-                File.GetUnixFileMode(file)
-            );
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
         }
 
         await File.WriteAllTextAsync(file, "# users\nuser app on (~a +get)\n");

@@ -85,8 +85,12 @@ public sealed class DurabilityTests(SharedSilo silo)
         {
             await server.SaysAsync("serves at");
             // On the other stream, which is read separately.
-            await server.SaysAsync("secret key ");
-            words = server.Output.Split(' ', '\n');
+            await server.SaysAsync("credentials are in ");
+            string file = server.Output.Split(' ')[^1].Trim();
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+            words = (await File.ReadAllTextAsync(file)).Split(' ', '\n');
+            File.Delete(file);
+            Assert.DoesNotContain(words[5], server.Said);
             using AmazonS3Client client = server.Client(words[2], words[5]);
             await client.PutBucketAsync("mine");
             Assert.Equal(0, await server.StopAsync());

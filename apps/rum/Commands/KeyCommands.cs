@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Rum.Cli.Output;
 using Rum.FastPath.Keys;
+using Rum.FastPath.Linux;
 
 namespace Rum.Cli.Commands;
 
@@ -90,14 +91,11 @@ internal static class KeyCommands
             root,
         };
         command.SetAction(parsed =>
-        {
-            Console.Write(
-                Try(() =>
-                    ReadRoot(parsed.GetValue(root))
-                        .OfTenantNamed(parsed.GetRequiredValue(name), parsed.GetValue(generation))
-                )
-            );
-        });
+            Print(() =>
+                ReadRoot(parsed.GetValue(root))
+                    .OfTenantNamed(parsed.GetRequiredValue(name), parsed.GetValue(generation))
+            )
+        );
         return command;
     }
 
@@ -112,7 +110,7 @@ internal static class KeyCommands
         {
             root,
         };
-        command.SetAction(parsed => Console.Write(Try(() => ReadRoot(parsed.GetValue(root)).OfOperatorsFile())));
+        command.SetAction(parsed => Print(() => ReadRoot(parsed.GetValue(root)).OfOperatorsFile()));
         return command;
     }
 
@@ -129,6 +127,13 @@ internal static class KeyCommands
         return path.Length > 0
             ? ClusterKeys.Read(path)
             : throw new CommandFailedException(ExitCode.Usage, "specify the cluster's root key with --key-file FILE");
+    }
+
+    private static void Print(Func<string> makeKey)
+    {
+        string key = Try(makeKey);
+        PrivateFile.RestrictOutput();
+        Console.Write(key);
     }
 
     private static string Try(Func<string> make)

@@ -5,6 +5,7 @@ using Rum.Cli.Planes;
 using Rum.FastPath.Linux;
 using Rum.Silo;
 using Rum.Silo.Configuration;
+using Rum.Silo.Council;
 using Rum.Silo.Logging;
 using Rum.Silo.Storage;
 
@@ -62,11 +63,16 @@ internal static class SiloCommands
         using ILoggerFactory loggers = LoggerFactory.Create(b => b.SetMinimumLevel(LogLevel.Trace).AddProvider(lines));
         try
         {
-            await using SiloNode node = SiloNode.Create(CheckPlane(settings), loggers);
-            using var trimmer = new HeapTrimmer();
-            await using var planes = new PlaneRunner(node, loggers);
-            await node.StartAsync(loggers, stop);
-            await RunAsync(node, planes, stop);
+            try
+            {
+                await RunAsync(CheckPlane(settings), loggers, stop);
+            }
+            catch (SiloStartException e) when (e.InnerException is CouncilUnreachableException { WantsKey: true })
+            {
+                if (SiloNode.WithNearbyKey(settings) is not { } keyed)
+                    throw;
+                await RunAsync(keyed, loggers, stop);
+            }
             return ExitCode.Ok;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -85,6 +91,15 @@ internal static class SiloCommands
         if (settings.Plane == SiloPlane.Orleans && PlaneRunner.Objection(settings) is { } why)
             throw new CommandFailedException(ExitCode.Usage, why);
         return settings;
+    }
+
+    private static async Task RunAsync(SiloSettings settings, ILoggerFactory loggers, CancellationToken stop)
+    {
+        await using SiloNode node = SiloNode.Create(settings, loggers);
+        using var trimmer = new HeapTrimmer();
+        await using var planes = new PlaneRunner(node, loggers);
+        await node.StartAsync(loggers, stop);
+        await RunAsync(node, planes, stop);
     }
 
     // The plane stops before the silo leaves, so that it can still write to a membership table on the council.

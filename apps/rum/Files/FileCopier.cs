@@ -106,8 +106,7 @@ internal sealed class FileCopier(RumClient client, ByteProgress progress, bool r
         );
         await using RumFile file = await directory.OpenFileAsync(from.File, create: false, stop);
         progress.Begin("read", file.Length);
-        // Not the console's stream, which ignores a closed pipe.
-        await using var output = new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, 0);
+        await using FileStream output = PrivateFile.OpenOutput("-");
         try
         {
             await ReceiveAsync(file, output);

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Rum.FastPath.Keys;
+using Rum.FastPath.Linux;
 
 namespace Rum.Cli.Kubernetes;
 
@@ -31,7 +32,11 @@ internal sealed class ReleaseSecrets(KubernetesApi api, CancellationToken cancel
         });
         string encoded = (string?)root["data"]?[RootFile]
             ?? throw new CommandFailedException(ExitCode.Failed, $"the secret {RootSecret} has no entry {RootFile}");
-        await File.WriteAllBytesAsync(RootKeyFile, Convert.FromBase64String(encoded), cancellation);
+        using (DurableFile file = DurableFile.Begin(RootKeyFile))
+        {
+            file.Stream.Write(Convert.FromBase64String(encoded));
+            file.Commit();
+        }
         await EnsureAsync("rum-app-key", () =>
             new() { ["app.key"] = ClusterKeys.Read(RootKeyFile).OfTenantNamed("apps") }
         );

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Microsoft.Win32.SafeHandles;
 using Rum.Cli.Snapshots;
 using Rum.FastPath.Linux;
 
@@ -15,14 +14,10 @@ internal static class MapExport
     {
         if (path == "-" || ExportCommand.IsPipeOrDevice(path))
         {
-            // Not the console's stream, which ignores a closed pipe.
-            await using FileStream output =
-                path == "-"
-                    ? new(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write)
-                    : new(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+            await using FileStream output = PrivateFile.OpenOutput(path, bufferSize: 1 << 16);
             return await WriteAsync(entries, output);
         }
-        using DurableFile file = DurableFile.Begin(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        using DurableFile file = DurableFile.Begin(path);
         long count = await WriteAsync(entries, file.Stream);
         file.Commit();
         return count;
@@ -37,7 +32,7 @@ internal static class MapExport
                 Mode = FileMode.CreateNew,
                 Access = FileAccess.ReadWrite,
                 Options = FileOptions.DeleteOnClose,
-                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+                UnixCreateMode = PrivateFile.Mode,
             }
         );
 

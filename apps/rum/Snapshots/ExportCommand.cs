@@ -3,6 +3,7 @@ using Microsoft.Win32.SafeHandles;
 using Rum.Cli.Commands;
 using Rum.Cli.Output;
 using Rum.Core.Configuration;
+using Rum.FastPath.Linux;
 using Rum.Silo.Reporting;
 using Rum.Silo.Snapshots.Files;
 
@@ -102,11 +103,7 @@ internal static class ExportCommand
             writer.Finish();
             return writer.Encoder.Bytes;
         }
-        // Not the console's stream, which ignores a closed pipe.
-        await using FileStream output =
-            path == "-"
-                ? new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0)
-                : new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+        await using FileStream output = PrivateFile.OpenOutput(path);
         var encoder = new SnapshotEncoder(exporter.Header, Write);
         await exporter.WriteAsync(encoder, progress, stop);
         encoder.Finish();

@@ -12,7 +12,8 @@ public sealed class DurableFileTests
         using var directory = new TemporaryDirectory();
         string path = directory.File("file");
         File.WriteAllText(path, "old");
-        using (DurableFile file = DurableFile.Begin(path, UnixFileMode.UserRead))
+        File.SetUnixFileMode(path, PrivateFile.Mode | UnixFileMode.OtherRead);
+        using (DurableFile file = DurableFile.Begin(path))
         {
             file.Stream.Write("new"u8);
             Assert.Equal("old", File.ReadAllText(path));
@@ -21,6 +22,6 @@ public sealed class DurableFileTests
         }
 
         Assert.Equal(expected, File.ReadAllText(Assert.Single(Directory.GetFiles(directory.Path))));
-        Assert.Equal(commits, File.GetUnixFileMode(path) == UnixFileMode.UserRead);
+        Assert.Equal(commits, File.GetUnixFileMode(path) == PrivateFile.Mode);
     }
 }

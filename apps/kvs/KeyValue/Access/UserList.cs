@@ -98,15 +98,12 @@ internal sealed class UserList(AccessControlList users, string file)
             Replace([.. All.SelectMany(static user => ScopedUser.Describe(user).Append((byte)'\n'))]);
     }
 
-    // A kill or a full disk leaves the old file. Its mode and a link to it are kept.
+    // A kill or a full disk leaves the old file. A link to it is kept.
     private void Replace(ReadOnlySpan<byte> text)
     {
         bool exists = File.Exists(file);
         string target = (exists ? File.ResolveLinkTarget(Path.GetFullPath(file), true)?.FullName : null) ?? file;
-        UnixFileMode mode = exists ? File.GetUnixFileMode(target) : UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using DurableFile replacement = DurableFile.Begin(target, mode);
-        // The umask applied when it was created.
-        File.SetUnixFileMode(replacement.Stream.SafeFileHandle, mode);
+        using DurableFile replacement = DurableFile.Begin(target);
         replacement.Stream.Write(text);
         replacement.Commit();
     }

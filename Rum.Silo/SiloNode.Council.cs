@@ -92,7 +92,10 @@ public sealed partial class SiloNode
                 LogJoinsInstead(member);
                 return null;
             }
-            LogBorn(CouncilStore.Create(directory, _settings.PlaneSettings?.ForNewCluster), directory);
+            LogBorn(
+                CouncilStore.Create(directory, _settings.PlaneSettings?.ForNewCluster, _settings.Copies),
+                directory
+            );
         }
         var store = CouncilStore.Open(directory, message => LogStore(message));
         try

@@ -53,6 +53,7 @@ public sealed partial class SiloNode : IAsyncDisposable
     private Storage.DevelopmentKeyKeeper? _devKey;
     private OtlpSender? _otlp;
     private SiloId _self;
+    private bool _hasHandedOver;
     private int _disposed;
 
     private SiloNode(SiloSettings settings, ILoggerFactory loggers, IRequestCarrier? carrier)
@@ -346,7 +347,7 @@ public sealed partial class SiloNode : IAsyncDisposable
     /// </summary>
     public async Task RunAsync(Action serving, CancellationToken stop)
     {
-        // The silo serves and says that it lives until the last snapshot is made.
+        // The silo serves and says that it lives until the handover and the last snapshot have ended.
         using var end = new CancellationTokenSource();
         using CancellationTokenRegistration stopped = stop.Register(() => _ = EndAsync(end));
         Task keeper = BackgroundTasks.WhenAll(
@@ -374,6 +375,8 @@ public sealed partial class SiloNode : IAsyncDisposable
         await keeper;
         LogStopping();
         using var patience = new CancellationTokenSource(LeavePatience);
+        if (!_hasHandedOver)
+            _membership.WarnOfPages();
         await _membership.LeaveAsync(patience.Token);
     }
 
@@ -382,16 +385,17 @@ public sealed partial class SiloNode : IAsyncDisposable
         _membership.NoteStopping();
         try
         {
+            var self = new SiloLife(_self, _incarnation);
+            bool othersStay =
+                _membership.Map?.View.Members.Count(IsRunning) > 1 && _membership.Pause is not { IsAllSaved: true };
+            if (_settings.HandOver > TimeSpan.Zero && othersStay)
+                _hasHandedOver = await new Handover(_council, self, TimeProvider.System, _log).RunAsync(
+                    _settings.HandOver
+                );
             if (_settings.SnapshotOnStop && _membership.Map is not null)
             {
                 LogLastSnapshot();
-                var last = new LastSnapshot(
-                    _council,
-                    _snapshots,
-                    _membership,
-                    new SiloLife(_self, _incarnation),
-                    TimeProvider.System
-                );
+                var last = new LastSnapshot(_council, _snapshots, _membership, self, TimeProvider.System);
                 if (await last.MakeAsync())
                     LogLastSnapshotSaved();
                 else
@@ -408,6 +412,8 @@ public sealed partial class SiloNode : IAsyncDisposable
             await LeavesAfter.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await end.CancelAsync();
         }
+
+        static bool IsRunning(Member silo) => silo.State is MemberState.Up or MemberState.Draining;
     }
 
     /// <inheritdoc/>

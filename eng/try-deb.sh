@@ -73,16 +73,20 @@ grep -q 512M /etc/rum/silo.json
 echo >&3
 wait $keeper
 say "a program over the upgrade to $(dpkg-query -W -f='${Version}' rum)" "$(tail -1 kept)"
+rum file cp /etc/os-release rum:kept
 systemctl restart rum
 up
+rum file cat kept/os-release | cmp - /etc/os-release
 ./program > said
 grep -qx '42 42' said
 say "rum status after systemctl restart rum" "$(grep '^silos' status)"
 
 apt-get purge -q -y rum > purged
-[ ! -e /etc/rum ] && [ ! -e /var/lib/rum ] && ! getent passwd rum
+[ ! -e /etc/rum ]
+[ -s /var/lib/rum/cluster.key ]
+find /var/lib/rum/snapshots -name '*.rumsnap' | grep -q .
 [ "$(systemctl is-active rum)" = inactive ]
-say "apt-get purge rum" "no service, settings, data or user left"
+say "apt-get purge rum" "no service or settings left; the key and the snapshots stay"
 TRY
 cat > "$box/etc/systemd/system/try.service" << 'UNIT'
 [Unit]

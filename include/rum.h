@@ -285,7 +285,8 @@ typedef struct rum_dir rum_dir;
 typedef struct rum_file rum_file;
 
 /*
- * Opens a directory; mode RUM_WRITE creates it where there is none. flags: 0 or RUM_COPIES(n), for one that is created.
+ * Opens a directory; mode RUM_WRITE creates it where there is none. flags: 0, or RUM_COPIES(n), which a writer gives
+ * to an existing directory too.
  * While another session writes it: SegmentBusy, after wait_seconds of waiting for it. Names of directories and files
  * have 1 to 255 bytes of UTF-8.
  */

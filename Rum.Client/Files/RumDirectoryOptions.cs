@@ -6,7 +6,8 @@ namespace Rum;
 public sealed record RumDirectoryOptions
 {
     /// <summary>
-    /// Copies of each page, 1 to 5, where the directory is created; 0: what RUM_COPIES says, else as the cluster is
+    /// Copies of each page, 1 to 5. A writer changes an existing directory's number too. 0: it keeps its number, and a
+    /// new one gets what RUM_COPIES says, else as the cluster is
     /// configured.
     /// </summary>
     public int Copies { get; init; }

@@ -32,6 +32,9 @@ internal sealed record ClusterStatus(
     /// <summary>Copies of segments that don't ask for a number.</summary>
     public int Copies { get; init; }
 
+    /// <summary>Why data that follows the cluster cannot get its copies; empty if nothing holds it back.</summary>
+    public string CopiesObstacle { get; init; } = "";
+
     /// <summary>Whether they lie in different racks unless an allocation says otherwise.</summary>
     public bool AcrossRacks { get; init; }
 

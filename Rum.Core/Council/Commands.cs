@@ -94,9 +94,20 @@ internal sealed record CaughtUp(SiloId Silo, Incarnation Incarnation, ShardId Sh
 
 /// <summary>
 /// The copies of segments that don't ask for a number, 1 to 5, and whether those of segments that don't say lie in
-/// different racks.
+/// different racks. From feature level 4 on, the existing segments that follow the cluster get that number too.
 /// </summary>
 internal sealed record Configure(byte Copies, bool AcrossRacks = false) : Command;
+
+/// <summary>Changes the number of copies of existing segments. A session may name only those that it writes.</summary>
+/// <param name="Copies">0: they follow the cluster from now on.</param>
+/// <param name="Segments">Empty: all that are not pinned.</param>
+internal sealed record SetCopies(SessionId Session, byte Copies, IReadOnlyList<SegmentId> Segments) : Command
+{
+    /// <inheritdoc/>
+    public override SessionId Speaker => Session;
+
+    internal override int RequiredLevel => FeatureLevel.V05;
+}
 
 /// <summary>A client process opens a session; idempotent by the nonce that it drew.</summary>
 internal sealed record OpenSession(UInt128 Nonce, string Tenant, string ClientName, int LeaseMs) : Command

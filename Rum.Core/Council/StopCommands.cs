@@ -18,6 +18,15 @@ internal sealed record PermitAllStops : StopCommand;
 /// <summary>Ends the permit that was granted in a log entry. Only the leader proposes it, by its own clock.</summary>
 internal sealed record ExpireStop(SiloId Silo, ulong GrantedIn) : StopCommand;
 
+/// <summary>
+/// A silo has been told to stop, and repeats this until the pages that only it holds are elsewhere. The result is
+/// Pending while they are being copied, and OutOfMemory if no silo can take them. Both say how much is left.
+/// </summary>
+internal sealed record HandOver(SiloLife Silo) : StopCommand
+{
+    internal override int RequiredLevel => FeatureLevel.V05;
+}
+
 /// <summary>A silo's permit to stop. It ends with the incarnation, or when it expires.</summary>
 /// <param name="Unconditional">Whether it comes from <see cref="PermitAllStops"/>.</param>
 internal sealed record StopPermit(SiloId Silo, Incarnation Incarnation, ulong GrantedIn, bool Unconditional)

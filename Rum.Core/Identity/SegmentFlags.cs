@@ -22,4 +22,9 @@ internal enum SegmentFlags : ushort
     /// Of an allocation only: copies on any silos, though the cluster's default is <see cref="Racks"/>.
     /// </summary>
     AnyRack = 8,
+
+    /// <summary>
+    /// It asked for no number of copies, and has the cluster's also when that changes. From feature level 4 on.
+    /// </summary>
+    FollowsCluster = 128,
 }

@@ -44,6 +44,17 @@ internal readonly record struct SiloSet(
         return new SiloSet(At(silos, 0), At(silos, 1), At(silos, 2), At(silos, 3), At(silos, 4));
     }
 
+    public SiloId[] ToArray()
+    {
+        var silos = new SiloId[Count];
+        for (int i = 0; i < silos.Length; i++)
+            silos[i] = this[i];
+        return silos;
+    }
+
+    /// <summary>At most so many of its first silos.</summary>
+    public SiloSet Take(int count) => count >= Count ? this : Of(ToArray().AsSpan(0, count));
+
     /// <summary>Whether a silo is among them.</summary>
     public bool Contains(SiloId silo)
     {

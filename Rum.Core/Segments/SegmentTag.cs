@@ -22,6 +22,9 @@ internal sealed record SegmentTag(string Name, SegmentKind Kind, long CreatedMs 
     /// <summary>The longest name that is stored, in bytes of UTF-8.</summary>
     public const int NameBytesMax = 255;
 
+    /// <summary>How many partitions a map has at most. Each is a segment, whose name ends with its number.</summary>
+    public const int MapPartitions = 16;
+
     public static SegmentTag Unknown { get; } = new("", SegmentKind.Segment);
 
     public string? KnownName => Name.Length > 0 ? Name : null;
@@ -38,6 +41,11 @@ internal sealed record SegmentTag(string Name, SegmentKind Kind, long CreatedMs 
 
     /// <summary>The name, except that all partitions of a map have the map's name.</summary>
     public string DataName => Kind == SegmentKind.Map && Name.Split('/') is ["map", .., var map, _] ? map : Name;
+
+    /// <summary>The keys of all partitions of the map that this is one of; none for other data.</summary>
+    public IEnumerable<UInt128> KeysOfMap() =>
+        from index in Enumerable.Range(0, Kind == SegmentKind.Map && Name.Length > 0 ? MapPartitions : 0)
+        select KeyOf($"{Name.AsSpan(0, Name.LastIndexOf('/') + 1)}{index}", Kind);
 
     /// <summary>For messages, such as "disk 'scratch'"; null without a name.</summary>
     public string? Title =>

@@ -56,6 +56,13 @@ internal sealed record SiloSetting(string Key, string Argument, string Help)
         ),
         new("data", "directory", "Directory for the council's log; a silo without one is never a council member"),
         new("init", "", "Initialize a new cluster if the data directory is empty and no other silo has one"),
+        new("copies", "n", "With --init: copies of each page, 1 to 5 (default: 2, as soon as there are two silos)"),
+        new(
+            "hand-over",
+            "time",
+            "How long SIGTERM or SIGINT waits for other silos to copy what only this one holds; 0s turns that off "
+                + "(default 10m)"
+        ),
         new(
             "snapshots",
             "directory",
@@ -64,7 +71,8 @@ internal sealed record SiloSetting(string Key, string Argument, string Help)
         new(
             "snapshot-every",
             "time",
-            "Interval of scheduled snapshots, such as 10m; the council leader's value applies (default: none)"
+            "Interval of scheduled snapshots, or 0s for none; the council leader's value applies (default 1m with a "
+                + "directory)"
         ),
         new("snapshot-keep", "n", "Number of scheduled snapshots to keep, and of those taken on stop (default 3)"),
         new(
@@ -76,7 +84,8 @@ internal sealed record SiloSetting(string Key, string Argument, string Help)
         new(
             "snapshot-on-stop",
             "",
-            "Take a snapshot on SIGTERM or SIGINT before exiting; a second signal exits at once"
+            "Take a snapshot on SIGTERM or SIGINT before exiting; a second signal exits at once (default true with a "
+                + "directory)"
         ),
         new(
             "http",

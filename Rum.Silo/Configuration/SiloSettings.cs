@@ -113,6 +113,12 @@ public sealed record SiloSettings
     /// <summary>Whether an empty data directory becomes a new cluster.</summary>
     public bool Init { get; init; }
 
+    /// <summary>The copies of a cluster that <see cref="Init"/> creates; 0: two, once it has two silos.</summary>
+    internal byte Copies { get; init; }
+
+    /// <summary>How long a stop waits for other silos to copy what only this one holds.</summary>
+    internal TimeSpan HandOver { get; init; } = TimeSpan.FromMinutes(10);
+
     /// <summary>Address of the HTTP server, null for none.</summary>
     public IPEndPoint? Http { get; init; }
 

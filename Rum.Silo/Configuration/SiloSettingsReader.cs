@@ -88,11 +88,9 @@ internal sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Set
         bool init = Switch("init");
         string? data = Text("data");
         string? snapshots = Text("snapshots") ?? (data is null ? null : Path.Combine(data, "snapshots"));
-        TimeSpan every = Values.ContainsKey("snapshot-every")
-            ? Time("snapshot-every", default, TimeSpan.FromSeconds(1), "from 1s to 24h", TimeSpan.FromDays(1))
-            : default;
+        TimeSpan every = SnapshotInterval(snapshots is null ? TimeSpan.Zero : TimeSpan.FromMinutes(1));
         int keep = Count("snapshot-keep", 3, 1, 200);
-        bool onStop = Switch("snapshot-on-stop");
+        bool onStop = Values.ContainsKey("snapshot-on-stop") ? Switch("snapshot-on-stop") : snapshots is not null;
         bool recovery = Choice("snapshot-recovery", true, ("auto", true), ("off", false));
         if (snapshots is null && memory > 0 && (every > TimeSpan.Zero || onStop))
             Add(
@@ -106,6 +104,16 @@ internal sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Set
             );
         if (init && data is null && !dev)
             Add("init: a new cluster needs a data directory, for example --data /var/lib/rum");
+        int copies = Count("copies", 0, 1, SiloSet.Max);
+        if (copies > 0 && !init)
+            Add("copies: applies only with --init; for an existing cluster, run rum cluster copies");
+        TimeSpan handOver = Time(
+            "hand-over",
+            TimeSpan.FromMinutes(10),
+            TimeSpan.Zero,
+            "from 0s to 24h",
+            TimeSpan.FromDays(1)
+        );
         string? keys = Text("key-file");
         SealRule security = Choice(
             "security",
@@ -138,6 +146,8 @@ internal sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Set
             AgentSocket = agent,
             DataDirectory = data,
             Init = init,
+            Copies = (byte)copies,
+            HandOver = handOver,
             SnapshotDirectory = snapshots,
             SnapshotEvery = every,
             SnapshotKeep = keep,
@@ -162,6 +172,11 @@ internal sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Set
             LogJson = json,
         };
     }
+
+    private TimeSpan SnapshotInterval(TimeSpan otherwise) =>
+        TimeSpanText.TryParse(Text("snapshot-every") ?? "", out TimeSpan given) && given == TimeSpan.Zero
+            ? given
+            : Time("snapshot-every", otherwise, TimeSpan.FromSeconds(1), "0s, or from 1s to 24h", TimeSpan.FromDays(1));
 
     private long Memory()
     {

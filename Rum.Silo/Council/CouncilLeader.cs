@@ -308,6 +308,11 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
 
     private void Finish()
     {
+        if (Trouble.Length == 0 && _leadership is not null)
+        {
+            _seat.Core.Resign(_seat.NowNs);
+            SendOut(durable: false);
+        }
         try
         {
             if (Trouble.Length == 0 && _store.LogBytes > 0 && _seat.Core.Chosen > 0)

@@ -174,13 +174,18 @@ internal sealed partial class Membership
         News();
     }
 
+    /// <summary>For a silo that may leave with the last copy of some pages.</summary>
+    public void WarnOfPages()
+    {
+        if (Id.Value != 0 && _server.PoolStatistics is { PagesStored: > 0 } held)
+            LogLeavesPages(held.PagesStored, ByteSize.Format(held.PagesStored << Layout.PageShift), held.Segments);
+    }
+
     /// <summary>Leaves the cluster, if the council answers in time.</summary>
     public async Task LeaveAsync(CancellationToken timeout)
     {
         if (Id.Value == 0)
             return;
-        if (_server.PoolStatistics is { PagesStored: > 0 } held)
-            LogLeavesPages(held.PagesStored, ByteSize.Format(held.PagesStored << Layout.PageShift), held.Segments);
         try
         {
             await _council.ReportAsync(new Leave(Id, _self.Incarnation), timeout);

@@ -54,8 +54,11 @@ internal sealed class SiloRecord(Member member)
     /// </summary>
     public bool MayStop;
 
-    /// <summary>Whether it has sent <see cref="BeginStop"/>. No pages may come to depend on it then either.</summary>
+    /// <summary>Whether it has begun to stop. No pages may come to depend on it then either.</summary>
     public bool IsStopping;
+
+    /// <summary>Whether it has left the ring for that. See <see cref="Handovers"/>.</summary>
+    public bool HandsOver;
 
     /// <summary>Its last <see cref="DeclineRepairs"/>.</summary>
     public (bool On, ulong Sequence) Declines;
@@ -72,7 +75,7 @@ internal sealed class SiloRecord(Member member)
     public bool Up => Member.State != MemberState.Left;
 
     /// <summary>Whether shards may be given to it.</summary>
-    public bool Takes => Member.State == MemberState.Up;
+    public bool Takes => Member.State == MemberState.Up && !HandsOver;
 
     /// <summary>The part of its capacity that may be granted now. More may have been granted earlier.</summary>
     public long Offered => Offer.Of(Member.Capacity);
@@ -89,7 +92,8 @@ internal sealed class SiloRecord(Member member)
     {
         Declines = default;
         Offer = SiloOffer.Full;
-        (Reserved, ReservedBy, ReservationIsContended, MayStop, IsStopping) = (0, 0, false, false, false);
+        (Reserved, ReservedBy, ReservationIsContended) = (0, 0, false);
+        (MayStop, IsStopping, HandsOver) = (false, false, false);
     }
 
     /// <summary>Remembers the present incarnation as a former one, before another takes its place.</summary>

@@ -42,6 +42,9 @@ internal sealed class StopPermits(DecreeCounter decrees, SiloTable silos, SeatTa
         return decrees.Done();
     }
 
+    /// <summary>Whether an operator shuts the whole cluster down.</summary>
+    public bool IsUnconditional(SiloId silo) => Current.Any(it => it.Silo == silo && it.Unconditional);
+
     /// <summary>Why the silo must not stop now; null if it may.</summary>
     public Result? Objection(PermitStop ask, Absences absent)
     {
@@ -85,8 +88,6 @@ internal sealed class StopPermits(DecreeCounter decrees, SiloTable silos, SeatTa
         _permits[permit.Silo.Value] = permit;
         silos[permit.Silo.Value].MayStop = !permit.Unconditional;
     }
-
-    private bool IsUnconditional(SiloId silo) => Current.Any(it => it.Silo == silo && it.Unconditional);
 
     // Empty shards count as shared too: a program may store pages in one before both silos have stopped.
     private string? CostInPages(SiloId silo, HashSet<SiloId> leaving, Absences absent)

@@ -45,6 +45,10 @@ internal sealed class FollowerProgress(ulong self, IReplicated machine, PaxosRul
         return known;
     }
 
+    /// <summary>The other voter that has answered the latest round; 0 if none has answered any.</summary>
+    public ulong FindSuccessor() =>
+        machine.Council.Where(it => it != self && _peers.ContainsKey(it)).DefaultIfEmpty().MaxBy(SequenceOf);
+
     public bool MajorityAnsweredAfter(long sinceNs) =>
         HasQuorum(
             machine.Council.Where(seat =>

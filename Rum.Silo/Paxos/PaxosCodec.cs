@@ -46,6 +46,7 @@ internal static class PaxosCodec
         StatePiece = 12,
         Disown = 13,
         Unable = 14,
+        Resign = 15,
         PromiseRecord = 33,
         AcceptRecord = 34,
         WitnessRecord = 35,
@@ -172,6 +173,9 @@ internal static class PaxosCodec
                 WriteLeader(ref to, Kind.Beat, it);
                 to.U64(it.Sequence);
                 break;
+            case Resign it:
+                WriteLeader(ref to, Kind.Resign, it);
+                break;
             case BeatAnswer it:
                 to.U8((byte)Kind.BeatAnswer);
                 WriteBallot(ref to, it.Ballot);
@@ -250,6 +254,7 @@ internal static class PaxosCodec
             ),
             Kind.Accepted => new Accepted(ReadBallot(ref from), from.U64(), from.U64()),
             Kind.Beat => new Beat(ReadBallot(ref from), from.U64(), ReadBallot(ref from), from.U64(), from.U64()),
+            Kind.Resign => new Resign(ReadBallot(ref from), from.U64(), ReadBallot(ref from), from.U64()),
             Kind.BeatAnswer => new BeatAnswer(ReadBallot(ref from), from.U64(), from.U64()),
             Kind.Refuse => new Refuse(ReadBallot(ref from), ReadBallot(ref from), from.U64()),
             Kind.Fetch => new Fetch(from.U64(), from.Bool(), from.U64(), from.I64()),

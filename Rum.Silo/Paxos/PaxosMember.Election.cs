@@ -76,6 +76,12 @@ internal sealed partial class PaxosMember
             Prepare();
     }
 
+    private void OnResign(ulong from, Resign resign)
+    {
+        if (AcceptLeader(from, resign) && IsMember && Chosen == resign.Chosen && !_log.Blank)
+            Prepare();
+    }
+
     private void Prepare()
     {
         Role = PaxosRole.Preparing;

@@ -37,6 +37,17 @@ internal sealed partial class PaxosMember
         return _followers.Sequence;
     }
 
+    /// <summary>If it leads, it ceases to, and has the voter that knows the most take over at once.</summary>
+    public void Resign(long nowNs)
+    {
+        _nowNs = nowNs;
+        if (Role != PaxosRole.Leading)
+            return;
+        if (_followers.FindSuccessor() is not 0 and var successor)
+            Send(successor, new Resign(_ballot, Chosen, _log.Proof, _durable), afterSync: false);
+        Follow(0);
+    }
+
     /// <summary>When a seat last answered this leader, and what it had; false: not since it leads.</summary>
     public bool TryGetPeer(ulong seat, out long heardNs, out ulong chosen) =>
         _followers.TryGet(seat, out heardNs, out chosen) && Role == PaxosRole.Leading;

@@ -213,6 +213,9 @@ internal sealed partial class PaxosMember
             case BeatAnswer it:
                 OnBeatAnswer(from, it);
                 break;
+            case Resign it:
+                OnResign(from, it);
+                break;
             case Refuse it:
                 OnRefuse(from, it);
                 break;

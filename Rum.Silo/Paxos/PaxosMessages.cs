@@ -44,6 +44,10 @@ internal sealed record Accepted(Ballot Ballot, ulong Decree, ulong Sequence) : P
 internal sealed record Beat(Ballot Ballot, ulong Chosen, Ballot Proof, ulong Durable, ulong Sequence)
     : LeaderMessage(Ballot, Chosen, Proof, Durable);
 
+/// <summary>The leader stops, and asks the receiver to open a ballot without waiting for its silence.</summary>
+internal sealed record Resign(Ballot Ballot, ulong Chosen, Ballot Proof, ulong Durable)
+    : LeaderMessage(Ballot, Chosen, Proof, Durable);
+
 /// <summary>Answers <see cref="Beat"/>: no newer ballot was promised when this was said.</summary>
 internal sealed record BeatAnswer(Ballot Ballot, ulong Sequence, ulong Chosen) : PaxosMessage;
 

@@ -25,6 +25,8 @@ internal static class Problems
                     + $"whose own memory lost pages, or end only those with: {Advice.CloseDamaged}"
             );
         found.AddRange(cluster.Recovery?.SnapshotProblems ?? []);
+        if (cluster.CopiesObstacle is { } obstacle)
+            found.Add($"some data has too few copies, and gets them as soon as it can: {obstacle}");
         found.AddRange(OfferReports.Problems(cluster));
         if (Open(cluster) is { Length: > 0 } open)
             found.Add(open);
@@ -113,8 +115,7 @@ internal static class Problems
         ];
         if (open.Length > 0)
             yield return $"no key is required at {PlaneReports.Names(open)}, so any local user can read, change and "
-                + "free all memory, and manage the cluster. On loopback, a silo ignores cluster.key in its data "
-                + "directory by default: pass it with --key-file.";
+                + "free all memory, and manage the cluster. Give the silos a key (rum key --help).";
     }
 
     /// <summary>What unauthenticated peers may do at silos that serve them on a network.</summary>

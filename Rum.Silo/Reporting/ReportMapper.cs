@@ -24,6 +24,7 @@ internal static class ReportMapper
         ClusterReport cluster = Map(status);
         return cluster with
         {
+            CopiesObstacle = status.CopiesObstacle.Length > 0 ? status.CopiesObstacle : null,
             CapacityBytes = cluster.Running.Sum(static it => it.OfferedBytes),
             ChargedBytes = cluster.Running.Sum(static it => it.ChargedBytes),
             Warnings = [.. cluster.Warnings, .. PlaneReports.Warnings(cluster)],

@@ -30,6 +30,10 @@ internal sealed record ClusterReport(
     /// <summary>Tenants that have a quota.</summary>
     public IReadOnlyList<TenantReport> Tenants { get; init; } = [];
 
+    /// <summary>Why data that follows the cluster cannot get its copies; null if nothing holds it back.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? CopiesObstacle { get; init; }
+
     /// <summary>The most root keys that any silo accepts: more than one during a rotation, 0 if not known.</summary>
     public int RootKeys { get; init; }
 

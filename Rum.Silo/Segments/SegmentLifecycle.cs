@@ -20,6 +20,7 @@ internal sealed class SegmentLifecycle(
 {
     public Result Execute(Allocate allocate)
     {
+        allocate = placement.WithCopiesOfMap(allocate);
         if (
             (
                 placement.CheckAllocate(allocate)
@@ -301,7 +302,7 @@ internal sealed class SegmentLifecycle(
             segment.Size,
             token,
             segment.FirstShard,
-            segment.Flags
+            segment.Flags & ~SegmentFlags.FollowsCluster
         );
 
     private static Refusal OfAnother(UInt128 key, SegmentTag? asked = null) =>

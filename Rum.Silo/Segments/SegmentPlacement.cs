@@ -99,7 +99,23 @@ internal sealed class SegmentPlacement(
                 "restoring a published version needs RUM 0.4 on every silo. Finish the upgrade first."
             );
         SegmentFlags kept = policy.Level == FeatureLevel.Released ? 0 : SegmentName.PerTenant | VersionFlags.Published;
-        return CheckAllocate(restored with { Flags = restored.Flags & ~kept });
+        return CheckAllocate(restored with { Flags = restored.Flags & ~(kept | SegmentFlags.FollowsCluster) });
+    }
+
+    /// <summary>A new partition gets the number of copies that its map was given.</summary>
+    public Allocate WithCopiesOfMap(Allocate allocate)
+    {
+        if (allocate is not { Copies: 0, Tag: { Kind: SegmentKind.Map } tag } || policy.Level < FeatureLevel.V05)
+            return allocate;
+        KeyOwner owner = KeyOwner.Of(allocate.Session.Value);
+        return
+            tag.KeysOfMap().Select(key => segments.Names.Find(key, owner)).FirstOrDefault(it => it is not null)
+                is { FollowsCluster: false } partition
+            ? allocate with
+            {
+                Copies = partition.Copies,
+            }
+            : allocate;
     }
 
     public SegmentRecord NewSegment(Allocate allocate, SessionId owner, KeyOwner tenant)
@@ -109,8 +125,13 @@ internal sealed class SegmentPlacement(
             pinned ? (byte)allocate.Silos.Count
             : allocate.Copies == 0 ? policy.DefaultCopies
             : allocate.Copies;
+        bool follows =
+            policy.Level >= FeatureLevel.V05
+            && !pinned
+            && (allocate.Copies == 0 || (allocate.Flags & SegmentFlags.FollowsCluster) != 0);
         SegmentFlags flags =
             (allocate.Flags & (SegmentFlags.Sparse | VersionFlags.Published))
+            | (follows ? SegmentFlags.FollowsCluster : SegmentFlags.None)
             | NamespaceOf(allocate, owner, tenant)
             | (
                 pinned ? SegmentFlags.Pinned
@@ -149,7 +170,7 @@ internal sealed class SegmentPlacement(
 
     public Refusal? PlaceSpread(SegmentRecord segment, Allocate allocate, List<(long, long)> ranges)
     {
-        if (!shards.TryBlock(segment.Copies, (segment.Flags & SegmentFlags.Racks) != 0, out int first))
+        if (!shards.TryBlock(segment, out int first))
         {
             return new Refusal(
                 RumError.InvalidArgument,

@@ -49,6 +49,10 @@ internal sealed class SegmentRecord
 
     public bool Sparse => (Flags & SegmentFlags.Sparse) != 0;
 
+    public bool FollowsCluster => (Flags & SegmentFlags.FollowsCluster) != 0;
+
+    public bool IsPinned => (Flags & SegmentFlags.Pinned) != 0;
+
     public bool IsAnonymous => Key == UInt128.Zero;
 
     /// <inheritdoc cref="VersionFlags.Published"/>

@@ -76,6 +76,7 @@ internal sealed class Ledger(ClusterPolicy policy, SiloTable silos, DropQueues d
             {
                 bool held = segment.Held.Contains(extent);
                 shards.AddHeld(
+                    segment,
                     shards.ShardOf(segment, extent),
                     held ? 0 : 1,
                     segment.ChargeOf(extent, size) - (held ? segment.ChargeOf(extent, segment.Size) : 0)
@@ -105,7 +106,7 @@ internal sealed class Ledger(ClusterPolicy policy, SiloTable silos, DropQueues d
                     foreach (Replica replica in shard.Replicas)
                         bytes[replica.Silo.Value] = bytes.GetValueOrDefault(replica.Silo.Value) + given;
                 }
-                shards.AddHeld(id, extent << Layout.ExtentShift >= size ? -1 : 0, -given);
+                shards.AddHeld(segment, id, extent << Layout.ExtentShift >= size ? -1 : 0, -given);
             }
             long firstPage = Math.Max(Layout.PagesFor(size), first << (Layout.ExtentShift - Layout.PageShift));
             long endPage = Math.Min(Layout.PagesFor(segment.Size), end << (Layout.ExtentShift - Layout.PageShift));
@@ -140,7 +141,7 @@ internal sealed class Ledger(ClusterPolicy policy, SiloTable silos, DropQueues d
         long firstShard = isTargeted ? segment.FirstShard.Value : 0;
         foreach ((ushort silo, long amount) in bytes)
             drops.DropPages(silos[silo], segment.Id, firstShard, Layout.PagesFor(segment.Size), freed: true, amount);
-        ForEachExtent(segment, (shard, charge) => shards.AddHeld(shard, -1, -charge));
+        ForEachExtent(segment, (shard, charge) => shards.AddHeld(segment, shard, -1, -charge));
     }
 
     /// <summary>What each silo holds of a segment, by the ledger.</summary>
@@ -165,14 +166,15 @@ internal sealed class Ledger(ClusterPolicy policy, SiloTable silos, DropQueues d
     /// <summary>Charges segments and drops that were just read; false when the ledger would not balance.</summary>
     public bool Recount(IEnumerable<SegmentRecord> all)
     {
+        SegmentRecord counted = null!;
         Action<ShardId, long> count = (shard, bytes) =>
         {
-            shards.AddHeld(shard, 1, bytes);
+            shards.AddHeld(counted, shard, 1, bytes);
             foreach (Replica replica in Serving(shard))
                 silos[replica.Silo.Value].Charged += bytes;
         };
         foreach (SegmentRecord segment in all)
-            ForEachExtent(segment, count);
+            ForEachExtent(counted = segment, count);
         drops.Recount();
         return silos.Values.All(static silo => !silo.Up || silo.Charged <= silo.Member.Capacity);
     }

@@ -35,10 +35,10 @@ internal sealed class MovePlan
 
     /// <summary>The silos that a shard will be on.</summary>
     public SiloId[] SilosOf(int index) =>
-        _moves.TryGetValue(index, out (SiloSet Target, long) move) ? Members(move.Target)
+        _moves.TryGetValue(index, out (SiloSet Target, long) move) ? move.Target.ToArray()
         : _shards[index].State != ShardState.Served ? []
         : _shards[index].Learner is null ? Array.ConvertAll(_shards[index].Replicas, static it => it.Silo)
-        : Members(_shards.TargetOf(index));
+        : _shards.TargetOf(index).ToArray();
 
     public void Add(SiloId[] silos, long bytes)
     {
@@ -65,7 +65,7 @@ internal sealed class MovePlan
             return false;
         _moves[index] = (target, sparseBytes);
         Add(before, bytes);
-        Add(Members(target), -bytes);
+        Add(target.ToArray(), -bytes);
         return true;
     }
 
@@ -82,6 +82,4 @@ internal sealed class MovePlan
         if (_free.TryGetValue(silo, out long free))
             _free[silo] = free + bytes;
     }
-
-    private static SiloId[] Members(SiloSet set) => [.. Enumerable.Range(0, set.Count).Select(i => set[i])];
 }

@@ -31,7 +31,7 @@ internal sealed partial class ShardTable
         if (_blocks[index / RingShards].Pinned)
             return default;
         FailureDomains domains = _targets.DomainsOf(index);
-        Span<SiloId> chosen = stackalloc SiloId[_targets[index].Count];
+        Span<SiloId> chosen = stackalloc SiloId[RingTarget(index).Count];
         int count = 0;
         foreach (SiloId silo in kept.Where(IsOnRing).Take(chosen.Length))
             chosen[count++] = silo;
@@ -89,7 +89,7 @@ internal sealed partial class ShardTable
     // silos with memory are up, a shard belongs on all of them. It keeps the copies that an emptied silo still has.
     private SiloSet RemainingTarget(int index)
     {
-        int copies = _blocks[index / RingShards].Copies;
+        int copies = _blocks[index / RingShards].Pinned ? 0 : CopiesOf(index);
         if (
             _census is not { Remaining: { Count: > 0 } remaining }
             || remaining.Count >= copies
@@ -118,7 +118,7 @@ internal sealed partial class ShardTable
             select it.Silo,
         ];
         return _blocks[index / RingShards].Pinned
-            || !CanReplaceRing(index, SiloSet.Of([.. staying.Take(_targets[index].Count)]));
+            || !CanReplaceRing(index, SiloSet.Of([.. staying.Take(RingTarget(index).Count)]));
     }
 
     // It still takes a shard whose size is known, if that leaves capacity for writes.
@@ -137,7 +137,7 @@ internal sealed partial class ShardTable
     // A diversion is kept while one of its silos is away, and applies again when that silo has restarted.
     private bool CanReplaceRing(int index, SiloSet target)
     {
-        SiloSet ring = _targets[index];
+        SiloSet ring = RingTarget(index);
         if (target.Count != ring.Count)
             return false;
         for (int i = 0; i < target.Count; i++)

@@ -59,6 +59,16 @@ internal sealed partial class ShardTable
         }
     }
 
+    /// <summary>Cancels the copies that a silo which stops is receiving.</summary>
+    public void CancelCopiesTo(SiloRecord silo)
+    {
+        foreach (int index in Copying.Where(it => _shards[it].Learner == silo.Member.Id))
+        {
+            Withdraw(index, silo, ended: false);
+            Settle(index);
+        }
+    }
+
     /// <summary>Takes a silo out of the shards that have a copy on a silo which stays.</summary>
     public void Bypass(SiloRecord silo)
     {
@@ -82,6 +92,49 @@ internal sealed partial class ShardTable
     {
         foreach (int index in some.SelectMany(ShardsOf).Distinct().Where(it => _shards[it].State == ShardState.Served))
             RaiseEpoch(index);
+    }
+
+    /// <summary>Gives segments that are not pinned another number. Their shards then add or drop replicas.</summary>
+    public void SetCopies(IReadOnlyCollection<SegmentRecord> changed, byte copies, bool followsCluster)
+    {
+        var highest = new SortedDictionary<int, byte>();
+        foreach (SegmentRecord segment in changed)
+        {
+            Count(segment, -1);
+            segment.Copies = copies;
+            segment.Flags &= ~SegmentFlags.FollowsCluster;
+            segment.Flags |= followsCluster ? SegmentFlags.FollowsCluster : SegmentFlags.None;
+            Count(segment, 1);
+            highest[BlockOf(segment)] = copies;
+        }
+        if (highest.Count == 0)
+            return;
+        foreach (SegmentRecord segment in segments.Values.Where(it => highest.ContainsKey(BlockOf(it))))
+            highest[BlockOf(segment)] = Math.Max(highest[BlockOf(segment)], segment.Copies);
+        foreach ((int number, byte most) in highest)
+            _blocks[number] = _blocks[number] with { Copies = most };
+        RecomputeTargets();
+        foreach (int index in highest.Keys.SelectMany(it => Enumerable.Range(it * RingShards, RingShards)))
+        {
+            if (_shards[index].Learner is { } learner && !TargetOf(index).Contains(learner))
+                Withdraw(index, silos[learner.Value], ended: false);
+            Settle(index);
+        }
+
+        int BlockOf(SegmentRecord segment) => segment.FirstShard.Value / RingShards;
+
+        void Count(SegmentRecord segment, int sign)
+        {
+            foreach (long extent in segment.Held.All())
+                _demand.Add(ShardOf(segment, extent).Value, segment, sign);
+        }
+    }
+
+    /// <summary>Ends a command: shards whose extents want another number than before add or drop replicas.</summary>
+    public void SettleRecounted()
+    {
+        for (; _recounted.Count > 0; _recounted.Remove(_recounted.Min))
+            Settle(_recounted.Min);
     }
 
     /// <summary>A lost shard is served again, by the silo that has loaded it.</summary>
@@ -130,6 +183,8 @@ internal sealed partial class ShardTable
             if (Array.Exists(shard.Replicas, replica => replica.Incarnation == silo.Member.Incarnation))
                 continue;
             complete = false;
+            if (silo.IsStopping && policy.Level >= FeatureLevel.V05)
+                continue;
             if (Declines(silo, index))
             {
                 full = true;

@@ -26,7 +26,7 @@ internal sealed partial class ShardTable
             _blocks.Add(new ShardBlock(from.UpTo(SiloSet.Max), from.Bool()));
         return !from.Failed
             && count > 0
-            && _blocks[0] == new ShardBlock(1, false)
+            && _blocks[0] is { Pinned: false, Racks: false }
             && (long)(count - 1) * RingShards <= ushort.MaxValue;
     }
 
@@ -95,6 +95,7 @@ internal sealed partial class ShardTable
     /// <summary>Indexes shards that were just read, once their targets and extents are known.</summary>
     public void RebuildIndexes()
     {
+        _recounted.Clear();
         for (int i = 0; i < _shards.Count; i++)
         {
             if (IsWaiting(i))
@@ -109,8 +110,7 @@ internal sealed partial class ShardTable
         if (segment.FirstShard.Value >= _shards.Count || segment.Copies is 0 or > SiloSet.Max)
             return false;
         ShardBlock block = _blocks[segment.FirstShard.Value / RingShards];
-        return block.Pinned == ((segment.Flags & SegmentFlags.Pinned) != 0)
-            && (block.Pinned || block.Copies == segment.Copies);
+        return block.Pinned == segment.IsPinned && (block.Pinned || block.Copies >= segment.Copies);
     }
 
     /// <summary>Takes a shard as a later view has it.</summary>

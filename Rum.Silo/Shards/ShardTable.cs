@@ -4,6 +4,10 @@ using Rum.Core.Council;
 namespace Rum.Silo.StateMachine;
 
 /// <summary>Where shards live. An empty shard follows the ring at once; one that holds extents by learning.</summary>
+/// <remarks>
+/// A segment never leaves its block, so programs keep their routes when its number of copies changes. A block has the
+/// highest number of its segments, and a shard in use the highest of those with an extent in it.
+/// </remarks>
 internal sealed partial class ShardTable(
     DecreeCounter decrees,
     ClusterPolicy policy,
@@ -15,7 +19,7 @@ internal sealed partial class ShardTable(
 {
     private ShardList _shards = new(ringShards);
 
-    // Block 0 keeps one copy; the others are made when the first segment asks for them.
+    // Block 0 begins with one copy; the others are made when the first segment asks for them.
     private readonly List<ShardBlock> _blocks = [new ShardBlock(1, false)];
 
     private readonly ShardTargets _targets = new(policy, silos, ringShards);
@@ -23,6 +27,11 @@ internal sealed partial class ShardTable(
     // Invariant: settling any other shard changes nothing. It follows from the state, as does the index below.
     private readonly SortedSet<int> _waiting = [];
     private readonly Dictionary<SiloSet, SortedSet<int>> _pinned = [];
+
+    private readonly ShardDemand _demand = new(ringShards);
+
+    // Shards whose number has changed in this command. The ledger must be complete before a replica comes or goes.
+    private readonly SortedSet<int> _recounted = [];
 
     // The census that the targets were made with, from feature level 4 on.
     private SiloCensus? _census;
@@ -63,8 +72,19 @@ internal sealed partial class ShardTable(
         }
     }
 
+    /// <inheritdoc cref="ShardDemand.AnyFollowerBelow"/>
+    public bool AnyFollowerBelow(int copies) => _demand.AnyFollowerBelow(copies);
+
     public int CopiesOf(int index) =>
-        _blocks[index / RingShards] is { Pinned: false } block ? block.Copies : _shards[index].PinnedTo.Count;
+        _blocks[index / RingShards] is not { Pinned: false } block ? _shards[index].PinnedTo.Count
+        : _demand.CopiesOf(index) is > 0 and var copies ? copies
+        : block.Copies;
+
+    public bool IsAcrossRacks(int index) => _blocks[index / RingShards].Racks;
+
+    /// <summary>The most copies that a segment which begins in this shard can have without a change.</summary>
+    public byte CopiesMaxAt(ShardId first) =>
+        _blocks[first.Value / RingShards] is { Pinned: false } block ? block.Copies : (byte)SiloSet.Max;
 
     /// <summary>Whether a shard only fills up a block of pinned ones.</summary>
     public bool IsSpare(int index) => _blocks[index / RingShards].Pinned && _shards[index].PinnedTo.Count == 0;
@@ -109,7 +129,7 @@ internal sealed partial class ShardTable(
         if (RemainingTarget(index) is { Count: > 0 } remaining)
             return remaining;
         if (!_blocks[index / RingShards].Pinned)
-            return CanReplaceRing(index, _shards[index].DivertedTo) ? _shards[index].DivertedTo : _targets[index];
+            return CanReplaceRing(index, _shards[index].DivertedTo) ? _shards[index].DivertedTo : RingTarget(index);
         SiloSet wanted = _shards[index].PinnedTo;
         Span<SiloId> up = stackalloc SiloId[SiloSet.Max];
         int count = 0;
@@ -122,8 +142,10 @@ internal sealed partial class ShardTable(
     /// <summary>
     /// Counts extents and their bytes in and out of a shard. The last one out sets the shard free, a Lost one too.
     /// </summary>
-    public void AddHeld(ShardId id, long extents, long bytes)
+    public void AddHeld(SegmentRecord segment, ShardId id, long extents, long bytes)
     {
+        int copies = CopiesOf(id.Value);
+        _demand.Add(id.Value, segment, extents);
         ShardRecord shard = _shards[id.Value];
         shard.Held += extents;
         shard.SparseHeld += bytes == 0 ? extents : 0;
@@ -134,27 +156,24 @@ internal sealed partial class ShardTable(
         _shards[id.Value] = shard;
         if (shard.Held == 0)
             Settle(id.Value);
+        else if (CopiesOf(id.Value) != copies)
+            _recounted.Add(id.Value);
     }
 
-    /// <summary>The first shard of the block that keeps so many copies; false when there is none.</summary>
-    public bool FindBlock(byte copies, bool racks, out int first)
+    /// <summary>The first shard of the block for a new segment, made now if need be; false if there is none.</summary>
+    public bool TryBlock(SegmentRecord segment, out int first)
     {
-        int index = _blocks.IndexOf(new ShardBlock(copies, racks && copies > 1));
-        first = Math.Max(index, 0) * RingShards;
-        return index >= 0;
-    }
-
-    /// <summary>
-    /// The first shard of the block that keeps so many copies, made now if there is none; false when there are no
-    /// numbers for it.
-    /// </summary>
-    public bool TryBlock(byte copies, bool racks, out int first)
-    {
-        if (FindBlock(copies, racks, out first))
+        bool canChange = policy.Level >= FeatureLevel.V05;
+        var wanted = new ShardBlock(
+            segment.Copies,
+            (segment.Flags & SegmentFlags.Racks) != 0 && (segment.Copies > 1 || canChange)
+        );
+        int number = canChange ? _demand.FindBlock(_blocks, wanted, segment) : _blocks.IndexOf(wanted);
+        first = (number < 0 ? _blocks.Count : number) * RingShards;
+        if (number >= 0)
             return true;
-        if (!TryAddBlock(new ShardBlock(copies, racks && copies > 1), RingShards))
+        if (!TryAddBlock(wanted, RingShards))
             return false;
-        first = (_blocks.Count - 1) * RingShards;
         RecomputeTargets();
         _targets.KeepIfLarge();
         for (int i = first; i < _shards.Count; i++)
@@ -202,6 +221,9 @@ internal sealed partial class ShardTable(
         );
         return $"{id} is Lost: its last replica ({names}) left or restarted, so its pages are gone.";
     }
+
+    // The ring's silos for as many copies as the shard needs now.
+    private SiloSet RingTarget(int index) => _targets[index].Take(CopiesOf(index));
 
     private void TakeCensus()
     {

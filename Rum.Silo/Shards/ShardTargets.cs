@@ -58,6 +58,8 @@ internal sealed class ShardTargets(ClusterPolicy policy, SiloTable silos, int ri
         {
             _domains[number] = DomainsOf(block, nodes);
             List<int> shards;
+            if (_adjusted.ContainsKey(number) && _targets[number][0].Count != block.Copies)
+                Recount(number, block, nodes);
             if (_adjusted.TryGetValue(number, out IncrementalAssignment? kept))
             {
                 long before = kept.Visits;
@@ -136,6 +138,24 @@ internal sealed class ShardTargets(ClusterPolicy policy, SiloTable silos, int ri
         SiloSet[] now = _targets[number] = ShardAssignment.Assign(_ring, ringShards, block.Copies, _domains[number]);
         Visits += ringShards;
         return [.. Enumerable.Range(0, ringShards).Where(it => before?[it] != now[it])];
+    }
+
+    // Each shard keeps its first silos, and takes further ones from those that it would have if it were computed.
+    private void Recount(int number, ShardBlock block, RingNode[] nodes)
+    {
+        SiloSet[] before = _targets[number];
+        Compute(number, block, nodes);
+        SiloSet[] now = _targets[number];
+        for (int shard = 0; shard < now.Length; shard++)
+        {
+            List<SiloId> kept = [.. before[shard].Take(block.Copies).ToArray()];
+            while (kept.Count < block.Copies)
+                kept.Add(now[shard].ToArray().Except(kept).MaxBy(it => Separation([.. kept, it])));
+            now[shard] = SiloSet.Of([.. kept]);
+        }
+        _adjusted[number] = new IncrementalAssignment(now, [.. now]);
+
+        int Separation(ReadOnlySpan<SiloId> set) => _domains[number].Separation(SiloSet.Of(set));
     }
 
     // Where there is only one machine, different addresses (NICs or network namespaces) are the next best thing.

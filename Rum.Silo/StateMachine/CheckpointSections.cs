@@ -21,7 +21,10 @@ internal enum CheckpointSections
     /// <summary>The choice of control plane, and Orleans' membership table.</summary>
     Plane = 32,
 
+    /// <summary>No bytes of its own: the cluster's number of copies is still to rise to two.</summary>
+    RisingCopies = 64,
+
     /// <summary>Lost and recovered segments, and the running recovery job.</summary>
     Recovery = 128,
-    All = Restore | TenantNumbers | Quotas | Security | Level | Plane | Recovery,
+    All = Restore | TenantNumbers | Quotas | Security | Level | Plane | RisingCopies | Recovery,
 }

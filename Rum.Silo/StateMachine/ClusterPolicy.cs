@@ -11,6 +11,9 @@ internal sealed class ClusterPolicy(DecreeCounter decrees)
     /// <summary>Copies of each page of segments that don't ask for a number.</summary>
     public byte DefaultCopies { get; private set; } = 1;
 
+    /// <summary>Whether nobody has chosen the number, so that it rises from one with the second silo.</summary>
+    public bool RisesToTwo { get; set; }
+
     /// <summary>Whether the copies of segments that don't say lie in different racks.</summary>
     public bool DefaultRacks { get; private set; }
 
@@ -29,14 +32,16 @@ internal sealed class ClusterPolicy(DecreeCounter decrees)
         return true;
     }
 
+    public static Refusal? CheckCopies(byte copies) =>
+        copies is 0 or > SiloSet.Max
+            ? new Refusal(RumError.InvalidArgument, $"a page has 1 to {SiloSet.Max} copies; {copies} were requested.")
+            : null;
+
     public Result Execute(Configure configure)
     {
-        if (configure.Copies is 0 or > SiloSet.Max)
-            return decrees.Refuse(
-                RumError.InvalidArgument,
-                $"a page has 1 to {SiloSet.Max} copies; {configure.Copies} were requested."
-            );
-        (DefaultCopies, DefaultRacks) = (configure.Copies, configure.AcrossRacks);
+        if (CheckCopies(configure.Copies) is { } wrong)
+            return decrees.Refuse(wrong);
+        (DefaultCopies, DefaultRacks, RisesToTwo) = (configure.Copies, configure.AcrossRacks, false);
         return decrees.Done();
     }
 

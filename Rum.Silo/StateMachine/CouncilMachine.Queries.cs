@@ -147,7 +147,9 @@ internal sealed partial class CouncilMachine
             case NoteProgram or NoteSparse or NoteMaps:
                 return _decrees.Answer(RumError.None, "");
             case Describe:
-                return new StatusAnswer(RumError.None, "", Decree, ViewDecree, _status.Describe(ClusterId, Generation));
+                ClusterStatus status = _status.Describe(ClusterId, Generation);
+                status = status with { CopiesObstacle = _copyChanges.FindObstacle() };
+                return new StatusAnswer(RumError.None, "", Decree, ViewDecree, status);
             case ListSegments list:
                 return _segmentQueries.List(list);
             case ShowSegment show:

@@ -17,6 +17,7 @@ internal sealed partial class CouncilMachine
         | (Security != SecurityRule.AsStarted ? CheckpointSections.Security : 0)
         | (Level != FeatureLevel.Released ? CheckpointSections.Level : 0)
         | (_plane.HasState ? CheckpointSections.Plane : 0)
+        | (_policy.RisesToTwo ? CheckpointSections.RisingCopies : 0)
         | (_recoveries.HasState ? CheckpointSections.Recovery : 0);
 
     /// <summary>
@@ -91,6 +92,7 @@ internal sealed partial class CouncilMachine
             {
                 _sessions.WriteRevoked(ref to);
                 _segments.WriteOrigins(ref to);
+                _handovers.Write(ref to);
             }
         }
         _restores.Write(ref to);
@@ -112,6 +114,7 @@ internal sealed partial class CouncilMachine
         if (from.Failed || ringShards is < 2 or > 1 << 15)
             return null;
         var machine = new CouncilMachine(id, generation, (int)ringShards);
+        machine._policy.RisesToTwo = sections.HasFlag(CheckpointSections.RisingCopies);
         return
             machine.ReadTables(ref from)
             && (!sections.HasFlag(CheckpointSections.Level) || machine.ReadLevelSection(ref from))
@@ -174,7 +177,8 @@ internal sealed partial class CouncilMachine
         && (Level < FeatureLevel.V04 || _offers.Read(ref from))
         && (Level < FeatureLevel.V03 || (Pause.Read(ref from) && _upkeep.Read(ref from)))
         && (Level < FeatureLevel.V03 || (_segments.ReadTags(ref from) && _snapshots.ReadTags(ref from)))
-        && (Level < FeatureLevel.V05 || (_sessions.ReadRevoked(ref from) && _segments.ReadOrigins(ref from)));
+        && (Level < FeatureLevel.V05 || (_sessions.ReadRevoked(ref from) && _segments.ReadOrigins(ref from)))
+        && (Level < FeatureLevel.V05 || _handovers.Read(ref from));
 
     // Computes what wasn't written; false when the tables contradict each other.
     private bool Rebuild()

@@ -49,6 +49,8 @@ internal sealed partial class CouncilMachine
     private readonly SiloOffers _offers;
     private readonly SegmentPlacement _placement;
     private readonly TenantQuotas _quotas;
+    private readonly CopyChanges _copyChanges;
+    private readonly Handovers _handovers;
     private readonly SnapshotTable _snapshots;
     private readonly SnapshotCopies _copies;
     private readonly SnapshotUpkeep _upkeep;
@@ -95,6 +97,7 @@ internal sealed partial class CouncilMachine
         _relief = new SiloRelief(_decrees, _silos, _shards);
         _placement = new SegmentPlacement(_policy, _silos, _segments, _shards, _ledger, moves);
         _quotas = new TenantQuotas(_decrees, _tenants, _segments, _sessions, _placement);
+        _copyChanges = new CopyChanges(_decrees, _policy, _silos, _segments, _shards, _quotas);
         _snapshots = new SnapshotTable(_decrees, _policy, _silos, _segments, _shards);
         _copies = new SnapshotCopies(_decrees, _silos, _shards, _snapshots);
         _upkeep = new SnapshotUpkeep(_decrees, _silos, _shards, _snapshots, _copies);
@@ -160,6 +163,7 @@ internal sealed partial class CouncilMachine
             _sessionLifecycle
         );
         _stops = new StopPermits(_decrees, _silos, _seats, _shards);
+        _handovers = new Handovers(_decrees, _silos, _shards, _stops);
         var assessor = new LossAssessor(_policy, _silos, _segments, _shards, _snapshots);
         Pause = new WritePause(_decrees, _silos, _seats, _segments, _shards, _snapshots, _copies, assessor);
         var planner = new RecoveryPlanner(_silos, _drops, _shards, _ledger, assessor);
@@ -266,6 +270,9 @@ internal sealed partial class CouncilMachine
     /// <inheritdoc cref="SeatTable.Found"/>
     public void Found(ulong seat) => _seats.Found(seat);
 
+    /// <inheritdoc cref="ClusterPolicy.RisesToTwo"/>
+    internal void InitializeRisingCopies() => _policy.RisesToTwo = true;
+
     /// <inheritdoc cref="PlaneTable.Initialize"/>
     internal void InitializePlane(PlaneChoice choice) => _plane.Initialize(choice);
 
@@ -282,6 +289,8 @@ internal sealed partial class CouncilMachine
         _snapshots.SkipNumbers(UnseenMax);
         _drops.SkipNumbers(UnseenMax);
         _sessionLifecycle.EndAll();
+        _shards.SettleRecounted();
+        _handovers.Refound();
         _plane.Refound();
         Generation++;
         _decrees.Advance(_decrees.Current + UnseenMax);
@@ -336,6 +345,8 @@ internal sealed partial class CouncilMachine
         long changes = _decrees.ViewChanges;
         bool recovering = _recoveries.Job is not null;
         Result result = Dispatch(command);
+        _shards.SettleRecounted();
+        _copyChanges.Follow(command);
         if (Level >= FeatureLevel.V03)
             FollowDisks(command);
         _recoveryLifecycle.Follow(command, _decrees.ViewChanges != changes);
@@ -383,7 +394,8 @@ internal sealed partial class CouncilMachine
             LimitSilo it => _offers.Execute(it),
             OfferMemory it => _offers.Execute(it),
             Dropped it => _siloLifecycle.Execute(it),
-            Configure it => _policy.Execute(it),
+            Configure it => _copyChanges.Execute(it),
+            SetCopies it => _copyChanges.Execute(it),
             Secure it => _policy.Execute(it),
             RaiseLevel it => Raise(it),
             SetPlane it => _plane.Execute(it),
@@ -398,6 +410,7 @@ internal sealed partial class CouncilMachine
             PermitStop it => _stops.Execute(it),
             PermitAllStops => _stops.PermitAll(),
             ExpireStop it => _stops.Execute(it),
+            HandOver it => _handovers.Execute(it),
             BeginStop it => Pause.Execute(it),
             ResumeWrites it => Pause.Execute(it),
             OfferSeat it => _seats.Execute(it),

@@ -17,12 +17,12 @@ internal sealed partial class CouncilStore
 
     /// <summary>
     /// Gives birth to a cluster (<c>rum cluster init</c>) whose segments have so many copies, in different racks or
-    /// anywhere, unless they ask otherwise, and that spreads them over so many shards for good. Throws
-    /// <see cref="CouncilStoreException"/> when there is one already.
+    /// anywhere, unless they ask otherwise, and that spreads them over so many shards for good. With 0 copies it has
+    /// one until there are two silos. Throws <see cref="CouncilStoreException"/> when there is a cluster already.
     /// </summary>
     public static Guid Create(
         string directory,
-        byte copies = 1,
+        byte copies = 0,
         bool acrossRacks = false,
         int shards = Layout.DefaultShardCount
     ) => Create(directory, plane: null, copies, acrossRacks, shards);
@@ -31,7 +31,7 @@ internal sealed partial class CouncilStore
     internal static Guid Create(
         string directory,
         PlaneChoice? plane,
-        byte copies = 1,
+        byte copies = 0,
         bool acrossRacks = false,
         int shards = Layout.DefaultShardCount
     )
@@ -123,7 +123,7 @@ internal sealed partial class CouncilStore
         Guid cluster,
         uint generation,
         ulong seat,
-        byte copies = 1,
+        byte copies = 0,
         bool acrossRacks = false,
         int shards = Layout.DefaultShardCount
     ) => Newborn(plane: null, cluster, generation, seat, copies, acrossRacks, shards);
@@ -134,7 +134,7 @@ internal sealed partial class CouncilStore
         Guid cluster,
         uint generation,
         ulong seat,
-        byte copies = 1,
+        byte copies = 0,
         bool acrossRacks = false,
         int shards = Layout.DefaultShardCount
     )
@@ -143,7 +143,10 @@ internal sealed partial class CouncilStore
         machine.Found(seat);
         if (plane is not null)
             machine.InitializePlane(plane);
-        machine.Apply(0, default, new Configure(copies, acrossRacks));
+        if (copies == 0)
+            machine.InitializeRisingCopies();
+        else
+            machine.Apply(0, default, new Configure(copies, acrossRacks));
         return CouncilSnapshot.Encode(machine);
     }
 

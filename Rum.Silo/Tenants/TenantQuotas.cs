@@ -87,6 +87,22 @@ internal sealed class TenantQuotas(
         );
     }
 
+    /// <summary>Why a tenant's segments cannot have so many copies.</summary>
+    public Refusal? CheckCopies(KeyOwner owner, IEnumerable<SegmentRecord> its, int copies)
+    {
+        if (!_tenants.TryGetValue(owner.Value, out TenantRecord? tenant) || tenant.Limits.Bytes == Quota.None)
+            return null;
+        long more = its.Sum(it => BytesOf(it) / it.Copies * (copies - it.Copies));
+        if (more <= 0 || tenant.Used.Bytes + more <= tenant.Limits.Bytes)
+            return null;
+        return new Refusal(
+            RumError.OutOfMemory,
+            $"tenant {tenant.Name} has a quota of {ByteText.Format(tenant.Limits.Bytes)}, uses "
+                + $"{ByteText.Format(tenant.Used.Bytes)} and needs {ByteText.Format(more)} more for {copies} copies. "
+                + "Free memory, or have an operator raise the quota."
+        );
+    }
+
     /// <summary>Has a tenant's books say what a segment takes, after every change to it.</summary>
     public void Book(SegmentRecord segment, bool freed = false)
     {

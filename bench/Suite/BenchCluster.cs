@@ -10,6 +10,8 @@ namespace Rum.Bench;
 /// <summary>Several silos as processes, of which the first decides; gone when disposed.</summary>
 internal sealed class BenchCluster : IDisposable
 {
+    private static readonly string[] Founding = ["--init", "--copies=1"];
+
     // More aren't asked for by itself.
     private const int CouncilMax = 3;
     private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(60);
@@ -80,15 +82,16 @@ internal sealed class BenchCluster : IDisposable
                     "off",
                     "--log-level",
                     "warn",
+                    // The steps choose their copies, take their snapshots and stop their silos themselves.
+                    .. (string[])["--snapshot-every", "0s", "--snapshot-on-stop", "false", "--hand-over", "0s"],
                 ];
                 if (i == 0 || council)
                     arguments.AddRange(["--data", Path.Combine(cluster._directory, $"data-{i}")]);
                 if (i == 0)
-                    arguments.Add("--init");
+                    arguments.AddRange(Founding);
                 if (cpu is int pinned)
                     arguments.AddRange(["--cpu", pinned.ToString(CultureInfo.InvariantCulture)]);
-                if (wire is not null)
-                    arguments.AddRange(["--key-file", cluster.KeyFile]);
+                arguments.AddRange(wire is null ? ["--security", "none"] : ["--key-file", cluster.KeyFile]);
                 cluster._arguments.Add(arguments);
                 cluster._silos.Add(SiloProcess.Start($"silo-{i + 1}", "", arguments, wire?.AtSilo));
             }
@@ -132,8 +135,7 @@ internal sealed class BenchCluster : IDisposable
     public void Restart(int silo)
     {
         _silos[silo].StopAsync().GetAwaiter().GetResult();
-        List<string> again = [.. _arguments[silo]];
-        again.Remove("--init");
+        List<string> again = [.. _arguments[silo].Where(static it => !Founding.Contains(it))];
         _silos[silo] = SiloProcess.Start($"silo-{silo + 1}", "", again, _wire?.AtSilo);
     }
 

@@ -187,17 +187,19 @@ internal sealed class DpdkCluster : IAsyncDisposable
 
     private RumProcess StartSilo(int port, string dpdk, params string[] more) =>
         Within(() =>
-            RumProcess.Start([
-                .. $"silo run --self 127.0.0.1:{port} --memory 8G --http off --transport dpdk".Split(' '),
-                "--machines",
-                Machines,
-                "--dpdk",
-                string.Format(CultureInfo.InvariantCulture, dpdk, _way.Mtu > 0 ? SiloFace : _folder),
-                .. _way.Sealed ? (string[])["--key-file", RootKey] : [],
-                "--threads",
-                $"{_way.Threads}",
-                .. more,
-            ])
+            RumProcess.Start(
+                TestCluster.WithoutSafety([
+                    .. $"silo run --self 127.0.0.1:{port} --memory 8G --http off --transport dpdk".Split(' '),
+                    "--machines",
+                    Machines,
+                    "--dpdk",
+                    string.Format(CultureInfo.InvariantCulture, dpdk, _way.Mtu > 0 ? SiloFace : _folder),
+                    .. _way.Sealed ? (string[])["--key-file", RootKey] : [],
+                    "--threads",
+                    $"{_way.Threads}",
+                    .. more,
+                ])
+            )
         );
 
     private string TenantKey()

@@ -33,6 +33,12 @@ internal sealed class TestCluster : IDisposable
 
     public string Data => DataOf(0);
 
+    /// <summary>
+    /// Whether it is as safe as a user's cluster. Otherwise it has one copy, and no handover, snapshot or key unless a
+    /// test asks for them, so that the test decides what a failure costs.
+    /// </summary>
+    public bool HasDefaults { get; init; }
+
     /// <summary>Whether every silo has a disk for the council, not the first alone.</summary>
     public bool Seats { get; init; }
 
@@ -103,6 +109,8 @@ internal sealed class TestCluster : IDisposable
             arguments = [.. arguments, "--data", Data, .. (string[])(Directory.Exists(Data) ? [] : ["--init"])];
         else if (Seats || silo < Witnesses)
             arguments = [.. arguments, "--data", DataOf(silo)];
+        if (!HasDefaults)
+            arguments = WithoutSafety(arguments);
         bool isRestart = _silos[silo] is not null;
         _awaitsPlane[silo] = !isRestart && TestPlane.NamedIn(own) is null;
         _silos[silo]?.Dispose();
@@ -200,6 +208,19 @@ internal sealed class TestCluster : IDisposable
         Assert.True(answer.Result.Error == RumError.None, answer.Result.Message);
         return answer.Result;
     }
+
+    public static string[] WithoutSafety(string[] arguments) =>
+        [
+            .. arguments,
+            .. Unless(arguments, "--hand-over", "0s"),
+            .. Unless(arguments, "--snapshot-every", "0s"),
+            .. Unless(arguments, "--snapshot-on-stop", "false"),
+            .. arguments.Contains("--init") ? Unless(arguments, "--copies", "1") : [],
+            .. arguments.Contains("--key-file") ? [] : Unless(arguments, "--security", "none"),
+        ];
+
+    private static string[] Unless(string[] arguments, string option, string value) =>
+        arguments.Contains(option) ? [] : [option, value];
 
     public void Dispose()
     {

@@ -108,7 +108,7 @@ internal sealed partial class FileService : IDisposable
     /// <summary>Opens a directory, and creates it where it is to be written and there is none.</summary>
     /// <param name="name">Its name.</param>
     /// <param name="write">For writing: one session at a time.</param>
-    /// <param name="copies">Copies of each page where it is created; 0: as the process or the cluster is set.</param>
+    /// <param name="copies">Copies of each page, if it is written; 0: as before, or as the process is set.</param>
     /// <param name="wait">How long to wait for another writer.</param>
     public RemoteDirectory Open(string name, bool write, int copies, TimeSpan wait)
     {
@@ -140,6 +140,8 @@ internal sealed partial class FileService : IDisposable
             SegmentResult segment = OpenSegment(name, write, copies, wait, out bool fresh);
             try
             {
+                if (write && !fresh)
+                    _council.RequireCopies(segment.Segment, copies);
                 directory = new RemoteDirectory(
                     name,
                     new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags),

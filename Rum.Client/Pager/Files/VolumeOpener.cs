@@ -15,7 +15,7 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
     /// <param name="name">Empty: a new anonymous segment.</param>
     /// <param name="bytes">The size of a new segment; 0: none is created.</param>
     /// <param name="flags">Of a new segment. An existing one must not be sparse unless these are.</param>
-    /// <param name="copies">Which an existing segment must have too; 0: any, and the default for a new one.</param>
+    /// <param name="copies">Which an existing segment gets too; 0: any, and the default for a new one.</param>
     /// <param name="wait">How long to wait for another writer.</param>
     /// <param name="previous">The writer before this one; token 0 for a new segment.</param>
     public SegmentResult Open(
@@ -45,11 +45,13 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
         while (true)
         {
             SegmentDetails details = council.Show(reading.Segment);
-            RequireAsRequested(details.Info, flags, copies);
+            RequireAsRequested(details.Info, flags);
             previous = council.Query(new GetLastWriter(reading.Segment)) is LastWriterAnswer last
                 ? last.Writer
                 : new LastWriter(details.Token, false);
             result = council.Execute(new Open(council.Session, key, OpenMode.Write) { Tag = tag });
+            if (result.Error == RumError.None)
+                council.RequireCopies(reading.Segment, copies);
             if (result.Error != RumError.SegmentBusy || Environment.TickCount64 >= end)
                 return Checked(result);
             Thread.Sleep(BusyPause);
@@ -64,13 +66,8 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
             );
     }
 
-    private static void RequireAsRequested(SegmentInfo existing, SegmentFlags flags, int copies)
+    private static void RequireAsRequested(SegmentInfo existing, SegmentFlags flags)
     {
-        if (copies != 0 && copies != existing.Copies)
-            throw new CallException(
-                RumError.InvalidArgument,
-                $"it exists with --copies {existing.Copies}; omit that option, or choose another name."
-            );
         if (existing.Flags.HasFlag(SegmentFlags.Sparse) && !flags.HasFlag(SegmentFlags.Sparse))
             throw new CallException(
                 RumError.InvalidArgument,

@@ -11,7 +11,7 @@ internal static class MapLimits
     public const long SizeLimitMin = 1 << 20;
 
     /// <summary>Part of the stored format: a key's hash selects one of these.</summary>
-    public const int Partitions = 16;
+    public const int Partitions = Core.Council.SegmentTag.MapPartitions;
 
     /// <summary>The endpoint's default port, above the silo's own.</summary>
     public const int PortOffset = 60;

@@ -121,6 +121,9 @@ internal static class CommandRows
             },
             new Row<DiscardDraft>(50, Session, (ref f, it) => new(f.Of(it?.Session), f.Of(it?.Draft))),
             new Row<OpenToClone>(51, Session, (ref f, it) => new(f.Of(it?.Session), f.Of(it?.Key))),
+            new Row<SetCopies>(54, Session, (ref f, it) =>
+                new(f.Of(it?.Session), f.Of(it?.Copies), f.List(it?.Segments, SegmentNumber))
+            ),
         ];
 
     private static Row[] Silos() =>
@@ -141,6 +144,7 @@ internal static class CommandRows
             new Row<PermitStop>(27, Operator, (ref f, it) => new(f.Of(it?.Silo), f.Of(it?.Incarnation))),
             new Row<PermitAllStops>(28, Operator, (ref _, _) => new()),
             new Row<ExpireStop>(29, Leader, (ref f, it) => new(f.Of(it?.Silo), f.Of(it?.GrantedIn))),
+            new Row<HandOver>(55, Silo, (ref f, it) => new(f.Of(it?.Silo, Life))),
             new Row<ReserveSparse>(30, Silo, (ref f, it) =>
                 new(f.Of(it?.Silo), f.Of(it?.Incarnation), f.Of(it?.Sequence), f.Of(it?.Used), f.Of(it?.Wanted))
             ),

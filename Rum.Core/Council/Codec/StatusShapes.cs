@@ -54,13 +54,15 @@ internal static class StatusShapes
                 Members = f.List(it?.Members, MemberLine),
                 Council = f.ShortList(it?.Council.Take(byte.MaxValue).ToArray(), Voter),
             };
-            bool hasTenants = it?.Tenants.Count > 0;
+            bool hasObstacle = it?.CopiesObstacle.Length > 0,
+                hasTenants = hasObstacle || it?.Tenants.Count > 0;
             return !f.HasTail(hasTenants || status.Council.Any(static voter => voter.Trouble.Length > 0))
                 ? status
                 : status with
                 {
                     Council = f.Extend(status.Council, (ref f, it) => it! with { Trouble = f.Of(it.Trouble) }),
                     Tenants = f.HasTail(hasTenants) ? f.List(it?.Tenants, TenantLine) : [],
+                    CopiesObstacle = f.HasTail(hasObstacle) ? f.Of(it?.CopiesObstacle) : "",
                 };
         };
 

@@ -94,7 +94,7 @@ internal sealed class LossAssessor(
             Id = new SegmentId(KeyOwner.Of(lost.Id.Value).Mark(segments.NextNumber)),
             Key = lost.Key,
             Tag = policy.Level >= FeatureLevel.V05 ? saved.Tag ?? lost.Tag : lost.Tag,
-            Copies = saved.Copies,
+            Copies = Math.Min(saved.Copies, shards.CopiesMaxAt(saved.FirstShard)),
             Flags = (saved.Flags & ~SegmentName.PerTenant) | (lost.Flags & SegmentName.PerTenant),
             Owner = default,
             FirstShard = saved.FirstShard,

@@ -135,7 +135,7 @@ internal sealed class RecoveryStart(
                 continue;
             bool held = segment.Held.Contains(extent);
             long before = held ? segment.ChargeOf(extent, segment.Size) : 0;
-            shards.AddHeld(shard, held ? 0 : 1, segment.ChargeOf(extent, size) - before);
+            shards.AddHeld(segment, shard, held ? 0 : 1, segment.ChargeOf(extent, size) - before);
         }
         ledger.Charge(segment, served, size);
         if (Layout.PagesFor(size) < Layout.PagesFor(segment.Size))

@@ -32,8 +32,7 @@ internal static partial class ServerDirectory
     /// <param name="client">The session.</param>
     /// <param name="kind">What the names of this kind of server are below: "kvs".</param>
     /// <param name="name">The store's name.</param>
-    /// <param name="copies">In how many silos each page is where the store is new; 0: as the cluster is
-    /// configured.</param>
+    /// <param name="copies">In how many silos each page is; 0: as before, or as the cluster is configured.</param>
     /// <param name="lease">The session's lease.</param>
     /// <param name="standby">Null if it does not wait; otherwise called once, when it begins to wait.</param>
     /// <param name="logger">Hears that it waits.</param>

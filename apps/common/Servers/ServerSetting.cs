@@ -38,7 +38,7 @@ internal static class ServerSetting
                         ),
                         ("bind", "ip", "The address to listen on (default 127.0.0.1)"),
                         ("port", "n", $"The port to listen on (default {port.ToString(CultureInfo.InvariantCulture)})"),
-                        ("copies", "n", "Copies of each page of a new store (default: the cluster's)"),
+                        ("copies", "n", "Copies of each page; changes an existing store too (default: as the cluster)"),
                         .. own,
                         ("standby", "", "Wait while another server has this name, and take over when it exits"),
                         ("tls-cert", "file", "Enable TLS with this certificate: PEM, or PKCS#12 with its key"),

@@ -27,11 +27,10 @@ internal static class ClusterCommands
             HelpName = "directory",
             Required = true,
         };
-        var copies = new Option<int>("--copies")
+        var copies = new Option<int?>("--copies")
         {
-            Description = "Default number of copies of each page (the replication factor), 1 to 5",
+            Description = "Copies of each page, 1 to 5 (default: 2, as soon as there are two silos)",
             HelpName = "n",
-            DefaultValueFactory = static _ => 1,
         };
         var racks = new Option<bool>("--across-racks")
         {
@@ -95,7 +94,7 @@ internal static class ClusterCommands
             PlaneCommand.Build(),
             BuildSecurity(),
             SiloMemberCommands.BuildAllowStop(),
-            ClusterSizeCommands.BuildCopies(),
+            CopiesCommands.BuildForCluster(),
             ClusterSizeCommands.BuildWait(),
         };
     }
@@ -216,7 +215,7 @@ internal static class ClusterCommands
 
     private static void Init(
         string directory,
-        int copies,
+        int? copies,
         bool acrossRacks,
         int shards,
         PlaneChoice plane,
@@ -231,7 +230,7 @@ internal static class ClusterCommands
             );
         if (copies is < 1 or > SiloSet.Max)
             throw new CommandFailedException(ExitCode.Usage, $"--copies {copies}: must be from 1 to {SiloSet.Max}");
-        if (acrossRacks && copies == 1)
+        if (acrossRacks && copies is (null or 1))
             throw new CommandFailedException(
                 ExitCode.Usage,
                 "--across-racks needs at least two copies; add --copies 2"
@@ -242,7 +241,7 @@ internal static class ClusterCommands
         Guid id;
         try
         {
-            id = CouncilStore.Create(directory, plane, (byte)copies, acrossRacks, shards);
+            id = CouncilStore.Create(directory, plane, (byte)(copies ?? 0), acrossRacks, shards);
         }
         catch (CouncilStoreException e)
         {

@@ -1,13 +1,12 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Rum.Cli.Output;
-using Rum.Core;
 using Rum.Core.Council;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cli.Commands;
 
-/// <summary><c>rum cluster wait</c> and <c>copies</c>: the number of silos, and of the copies that they keep.</summary>
+/// <summary><c>rum cluster wait</c>.</summary>
 internal static class ClusterSizeCommands
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -72,45 +71,8 @@ internal static class ClusterSizeCommands
         return command;
     }
 
-    public static ExampleCommand BuildCopies()
-    {
-        var copies = new Argument<int>("copies") { Description = $"1 to {SiloSet.Max}" };
-        var command = new ExampleCommand(
-            "copies",
-            "Set the default number of copies of new segments; existing segments keep theirs",
-            "rum cluster copies 2"
-        )
-        {
-            copies,
-        };
-        ClusterOptions options = new ClusterOptions().AddTo(command);
-        command.SetAction(
-            async (parsed, cancellation) =>
-            {
-                int wanted = parsed.GetValue(copies);
-                if (wanted is < 1 or > SiloSet.Max)
-                    throw new CommandFailedException(ExitCode.Usage, $"{wanted} copies: must be 1 to {SiloSet.Max}");
-                using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
-                ClusterStatus status = (await council.AskAsync<StatusAnswer>(new Describe())).Status;
-                if (Offering(ReportMapper.Report(status)) is var silos && silos < wanted)
-                    throw new CommandFailedException(
-                        ExitCode.Failed,
-                        $"{wanted} copies need {wanted} silos that offer memory; the cluster has {silos}. "
-                            + "Add silos first"
-                    );
-                await council.DecideAsync(new Configure((byte)wanted, status.AcrossRacks));
-                SiloMemberCommands.PrintOutcome(
-                    "copies",
-                    $"new segments get {wanted} {(wanted == 1 ? "copy" : "copies")} by default",
-                    parsed.GetValue(options.Json)
-                );
-            }
-        );
-        return command;
-    }
-
     // As an allocation counts them: a silo that is away is no reason to refuse it.
-    private static int Offering(ClusterReport cluster) => cluster.Silos.Count(static it => it.CapacityBytes > 0);
+    public static int Offering(ClusterReport cluster) => cluster.Silos.Count(static it => it.CapacityBytes > 0);
 
     private static string Missing(ClusterReport cluster, uint silos)
     {

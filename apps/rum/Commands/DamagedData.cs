@@ -1,6 +1,5 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Silo.StateMachine;
 
 namespace Rum.Cli.Commands;
 
@@ -42,12 +41,7 @@ internal sealed class DamagedData(CommandCouncil council)
     private async Task<List<SegmentInfo>> FindAsync(Func<SegmentInfo, bool> isCandidate)
     {
         List<SegmentInfo> damaged = [];
-        List<SegmentInfo> all = await council.ListAsync<SegmentsAnswer, SegmentInfo>(
-            int.MaxValue,
-            static after => new ListSegments(new SegmentId(after), CouncilMachine.ListMax) { WithTags = true },
-            static answer => (answer.Segments, answer.More),
-            static segment => segment.Id.Value
-        );
+        List<SegmentInfo> all = await SegmentCommands.ListAsync(council);
         foreach (SegmentInfo segment in all.Where(isCandidate))
         {
             // Lost extents are listed under silo 0.

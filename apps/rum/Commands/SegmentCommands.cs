@@ -17,7 +17,13 @@ internal static class SegmentCommands
         "The segment's number, key (32 hex digits) or name, or the name of a directory of files";
 
     public static Command Build() =>
-        new("segment", "List, inspect and delete segments (allocations)") { BuildList(), BuildShow(), BuildDelete() };
+        new("segment", "List, inspect, change and delete segments (allocations)")
+        {
+            BuildList(),
+            BuildShow(),
+            CopiesCommands.BuildForSegment(new("segment") { Description = WhichHelp }),
+            BuildDelete(),
+        };
 
     private static ExampleCommand BuildList()
     {
@@ -124,6 +130,15 @@ internal static class SegmentCommands
 
     private static async Task<ClusterView> ViewAsync(CommandCouncil council) =>
         (await council.AskAsync<ViewAnswer>(new GetView(0))).View!;
+
+    /// <summary>All segments, with their names.</summary>
+    internal static Task<List<SegmentInfo>> ListAsync(CommandCouncil council) =>
+        council.ListAsync<SegmentsAnswer, SegmentInfo>(
+            int.MaxValue,
+            static after => new ListSegments(new SegmentId(after), CouncilMachine.ListMax) { WithTags = true },
+            static answer => (answer.Segments, answer.More),
+            static segment => segment.Id.Value
+        );
 
     internal static async Task<SegmentDetails> FindAsync(CommandCouncil council, string which)
     {

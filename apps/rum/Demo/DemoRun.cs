@@ -95,6 +95,8 @@ internal sealed class DemoRun(DemoOptions options)
                 "warn",
                 "--plane",
                 options.Plane,
+                // The demo's data need not outlive it.
+                .. (string[])["--snapshot-every", "0s", "--snapshot-on-stop", "false", "--hand-over", "0s"],
                 .. security,
             ];
             if (i == 0)

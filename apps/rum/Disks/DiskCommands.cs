@@ -26,7 +26,7 @@ internal static class DiskCommands
         };
         var copies = new Option<int?>("--copies")
         {
-            Description = "Copies of each page of a new disk, 1 to 5 (default: the cluster's)",
+            Description = "Copies of each page, 1 to 5; changes an existing disk too (default: as the cluster)",
             HelpName = "n",
         };
         var reserve = new Option<bool>("--reserve")

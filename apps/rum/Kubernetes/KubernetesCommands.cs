@@ -117,7 +117,9 @@ internal static class KubernetesCommands
     private static void Create(string directory, int wanted, int replicas, string[] options)
     {
         int copies = Math.Min(wanted, replicas);
-        if (copies < wanted)
+        // One silo has one copy, which rises to two by itself.
+        bool rises = (copies, wanted) is (1, 2);
+        if (copies < wanted && !rises)
             Console.WriteLine(
                 $"{wanted} copies need {wanted} silos, so the default is {copies}. After scaling up, run: "
                     + $"rum cluster copies {wanted}"
@@ -129,8 +131,7 @@ internal static class KubernetesCommands
                 "init",
                 "--data",
                 directory,
-                "--copies",
-                copies.ToString(CultureInfo.InvariantCulture),
+                .. rises ? [] : (string[])["--copies", copies.ToString(CultureInfo.InvariantCulture)],
                 "--security",
                 "none",
                 "--json",

@@ -5,8 +5,8 @@ using Rum.Cli.Output;
 using Rum.Core;
 using Rum.Core.Configuration;
 using Rum.Core.Council;
+using Rum.FastPath.Linux;
 using Rum.Silo.Reporting;
-using Rum.Silo.StateMachine;
 using Command = System.CommandLine.Command;
 
 namespace Rum.Cli.Maps;
@@ -21,6 +21,7 @@ internal static class MapCommands
             BuildGet(),
             BuildExport(),
             BuildImport(),
+            CopiesCommands.BuildForMap(),
             BuildDelete(),
         };
 
@@ -32,12 +33,7 @@ internal static class MapCommands
             async (parsed, cancellation) =>
             {
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
-                List<SegmentInfo> segments = await council.ListAsync<SegmentsAnswer, SegmentInfo>(
-                    int.MaxValue,
-                    after => new ListSegments(new SegmentId(after), CouncilMachine.ListMax) { WithTags = true },
-                    answer => (answer.Segments, answer.More),
-                    segment => segment.Id.Value
-                );
+                List<SegmentInfo> segments = await SegmentCommands.ListAsync(council);
                 MapRow[] maps =
                 [
                     .. from segment in segments
@@ -77,6 +73,7 @@ internal static class MapCommands
         {
             if (await target.Map.PeekAsync(target.Parsed.GetRequiredValue(key), target.Stop) is not { } stored)
                 throw await NoSuchKeyAsync(target);
+            PrivateFile.RestrictOutput();
             await using Stream output = Console.OpenStandardOutput();
             if (target.Json)
                 Report.Json(MapLine.Of(stored), MapJson.Default.MapLine);

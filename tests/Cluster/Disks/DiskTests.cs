@@ -100,7 +100,7 @@ public sealed class DiskTests
         await rig.ExpectAsync(1, "omit --size", "disk", "serve", "disk", "--size", "2G", "--socket", rig.Socket);
         await rig.ExpectAsync(
             1,
-            "exists with --copies 1",
+            "from 1 to 2: 2 copies need 2 running silos",
             "disk",
             "serve",
             "disk",

@@ -1,7 +1,7 @@
 namespace Rum.Cluster.Tests.Features;
 
 /// <summary>
-/// Three silos of out/bin as the operator's guide sets them up: Orleans, keys, two copies, and otherwise the defaults.
+/// Three silos of out/bin as the operator's guide sets them up, with the defaults.
 /// </summary>
 public sealed class UserCluster : IAsyncLifetime
 {
@@ -24,7 +24,7 @@ public sealed class UserCluster : IAsyncLifetime
         if (!IsBuilt)
             return;
         File.WriteAllLines(_directory.File("machines.csv"), _ports.Select(static port => $"127.0.0.1:{port}"));
-        using var init = new Shell("rum cluster init --data 0 --copies 2", _directory.Path, key: null);
+        using var init = new Shell("rum cluster init --data 0", _directory.Path, key: null);
         await init.OutputAsync();
         await StartSilosAsync();
     }

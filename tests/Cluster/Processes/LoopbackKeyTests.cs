@@ -1,60 +1,61 @@
 using System.Diagnostics;
-using System.Text.RegularExpressions;
 
 namespace Rum.Cluster.Tests.Processes;
 
-/// <summary>A silo on loopback, with the key of <c>rum cluster init</c> in its data directory.</summary>
+/// <summary>Silos on loopback with no option for keys, and who else can read their key and data.</summary>
 public sealed class LoopbackKeyTests
 {
-    private const string Warning = "any local user can read";
+    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
+    [Fact]
     [Trait("kind", "long")]
-    public async Task It_uses_the_key_in_a_new_installation_and_otherwise_warns(bool isNew)
+    [Trait("processes", "new")]
+    public async Task A_new_cluster_requires_its_key_which_further_silos_and_commands_find()
     {
-        using var cluster = new TestCluster(1);
-        using var root = new TemporaryDirectory();
-        Directory.CreateDirectory(cluster.Data);
-        await ConfigurePackageAsync(root, cluster.Data, isNew ? "" : "0.2.0");
-        Assert.Equal(0, (await RumProcess.RunAsync("cluster", "init", "--data", cluster.Data)).Exit);
+        using var cluster = new TestCluster(2, "--plane", "static") { HasDefaults = true, Seats = true };
         await cluster.StartAllAsync();
-
-        Assert.Equal(!isNew, cluster.Silo(0).Said.Contains("cluster.key is not used"));
-        // The silo has only a moment to report its security rule to a command.
         await Eventually.Async(
-            async () => (await RunAsync("status")).Contains(isNew ? "clients without a key are refused" : Warning),
-            "rum status reports whether the key is used"
+            async () => (await cluster.RumAsync("status")).Output.Contains("clients without a key are refused"),
+            "rum status reports that keys are required"
         );
-        await Eventually.Async(
-            async () => (await RunAsync("doctor")).Contains(Warning) != isNew,
-            "rum doctor warns only of an unused key"
-        );
+        string copy = Path.Combine(cluster.DataOf(1), "cluster.key");
+        Assert.Equal(File.ReadAllText(Path.Combine(cluster.Data, "cluster.key")), File.ReadAllText(copy));
+        Assert.Equal(Private, File.GetUnixFileMode(copy));
 
-        async Task<string> RunAsync(string command) =>
-            Regex.Replace((await RumProcess.RunAsync(command, "--machines", cluster.Machines)).Output, @"\s+", " ");
+        using var directory = new TemporaryDirectory();
+        File.WriteAllText(directory.File("payroll"), "9000");
+        File.WriteAllText(directory.File("old"), "readable");
+        File.WriteAllText(directory.File("empty"), "");
+        (await cluster.RumAsync("file", "cp", directory.File("payroll"), "rum:hr")).Succeeded();
+        (await cluster.RumAsync("file", "cp", "rum:hr/payroll", directory.File("old"), "--force")).Succeeded();
+        (await cluster.RumAsync("snapshot", "create", "today")).Succeeded();
+        (await cluster.RumAsync("snapshot", "export", directory.File("empty"), "--name", "today")).Succeeded();
+        string rum = $"dotnet '{Path.Combine(AppContext.BaseDirectory, "rum.dll")}'";
+        await ShellAsync(
+            directory,
+            $"umask 022; {rum} key operator --key-file '{copy}' > key; "
+                + $"{rum} file cat hr/payroll --machines '{cluster.Machines}' > printed"
+        );
+        Assert.Equal("9000", File.ReadAllText(directory.File("printed")));
+        Assert.All(["old", "empty", "key", "printed"], it =>
+            Assert.Equal(Private, File.GetUnixFileMode(directory.File(it)))
+        );
     }
 
     [Fact]
-    public async Task Installing_the_package_over_existing_data_changes_nothing()
+    public async Task Purging_the_package_keeps_the_key_and_the_snapshots()
     {
         using var root = new TemporaryDirectory();
-        string data = Directory.CreateDirectory(root.File("data")).FullName;
-        await File.WriteAllTextAsync(Path.Combine(data, "cluster.key"), "");
-        await ConfigurePackageAsync(root, data, "");
-        Assert.Single(Directory.GetFileSystemEntries(data));
+        string[] kept = [root.File("var/lib/rum/cluster.key"), root.File("var/lib/rum/snapshots/1.rumsnap")];
+        Directory.CreateDirectory(root.File("var/lib/rum/snapshots"));
+        Array.ForEach(kept, static it => File.WriteAllText(it, "kept"));
+        await ShellAsync(root, $"DPKG_ROOT=$PWD sh '{Path.Combine(Repository.Root, "eng/deb/postrm")}' purge");
+        Assert.All(kept, static it => Assert.Equal("kept", File.ReadAllText(it)));
     }
 
-    // Runs the package's script, with stubs for the commands that would change this machine.
-    private static async Task ConfigurePackageAsync(TemporaryDirectory root, string data, string previousVersion)
+    private static async Task ShellAsync(TemporaryDirectory directory, string script)
     {
-        const string Script = "adduser() { :; }; install() { :; }; systemctl() { :; }; . \"$0\"";
-        Directory.CreateDirectory(root.File("var/lib"));
-        Directory.CreateSymbolicLink(root.File("var/lib/rum"), data);
-        string postinst = Path.Combine(Repository.Root, "eng/deb/postinst");
-        var start = new ProcessStartInfo("sh", ["-c", Script, postinst, "configure", previousVersion]);
-        start.Environment["DPKG_ROOT"] = root.File(".");
+        var start = new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = directory.Path };
         using Process shell = Process.Start(start)!;
         await shell.WaitForExitAsync();
         Assert.Equal(0, shell.ExitCode);

@@ -24,6 +24,9 @@ internal sealed class ClusterFaults(
 
     private ulong _lostSeat;
 
+    /// <summary>Null if the number of copies stays the same.</summary>
+    public CopyOperator? Copies { get; init; }
+
     // Where accesses give up what they wait for too long, all that isn't lost must come sooner.
     public long LongNs => trouble.HasFlag(ClusterTrouble.PowerCuts) ? 700_000_000 : 4_000_000_000;
 
@@ -71,9 +74,9 @@ internal sealed class ClusterFaults(
     /// </summary>
     public bool MayFail(SiloMachine machine)
     {
-        if (machine.Process is not { } process)
+        if (machine.Process is not { } process || Copies is { PermitsFailures: false })
             return false;
-        foreach (ShardView shard in truth.Machine.View.Shards.Skip(copies == 1 ? 0 : truth.Machine.RingShards))
+        foreach (ShardView shard in truth.Machine.View.Shards.Where((_, index) => Matters(index)))
         {
             if (
                 shard.State != ShardState.Served
@@ -92,6 +95,16 @@ internal sealed class ClusterFaults(
         }
         return true;
     }
+
+    /// <summary>Kills a silo for a moment, if one may fail.</summary>
+    public void KillAny()
+    {
+        SiloMachine[] able = [.. cluster.Machines.Where(it => !cluster.IsCalm && MayFail(it) && IsSound(it))];
+        if (able.Length > 0)
+            Kill(able[world.Random.Next(able.Length)], world.Random.Next(10_000, 300_000_000));
+    }
+
+    private bool Matters(int shard) => Copies?.Matters(shard) ?? (copies == 1 || shard >= truth.Machine.RingShards);
 
     private void Fault()
     {

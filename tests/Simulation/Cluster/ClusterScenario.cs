@@ -84,6 +84,9 @@ internal sealed partial class ClusterScenario : Surroundings, ISiloHost, IDispos
         int silos = random.Next(8) == 0 ? random.Next(1, 3) : random.Next(3, 6),
             clients = random.Next(1, 4);
         Copies = (byte)Math.Min(silos, random.Next(4) == 0 ? 3 : 2);
+        bool changesCopies = trouble.HasFlag(ClusterTrouble.Copies);
+        if (changesCopies)
+            (silos, Copies) = (Math.Max(silos, 3), 0);
         var seat = new SeatDisk(new Guid(seed, 0, 0, new byte[8]), 1, (ulong)random.NextInt64(1, long.MaxValue), null!);
         byte[] newborn = CouncilStore.Newborn(seat.ClusterId, seat.Generation, seat.Seat, Copies, shards: RingShards);
         // A clock that is too fast ends leases sooner than the client's says.
@@ -99,7 +102,10 @@ internal sealed partial class ClusterScenario : Surroundings, ISiloHost, IDispos
         _pages = new PageChecks(Truth, _cluster, _ledger, trouble.HasFlag(ClusterTrouble.PowerCuts));
         _progress = new ProgressChecks(World, Truth, _ledger, _story, _cluster, _pages);
         _snapshots = new SnapshotChecks(World, Truth, _ledger, _story, _cluster, SnapshotDirectory);
-        _faults = new ClusterFaults(World, Truth, _story, _cluster, _progress, trouble, Copies, LeaseMs);
+        _faults = new(World, Truth, _story, _cluster, _progress, trouble, changesCopies ? (byte)3 : Copies, LeaseMs)
+        {
+            Copies = changesCopies ? new CopyOperator(World, Truth, _story, _cluster) : null,
+        };
         for (int i = 0; i < silos; i++)
         {
             var clock = new MachineClock(
@@ -143,6 +149,8 @@ internal sealed partial class ClusterScenario : Surroundings, ISiloHost, IDispos
             (_operators = new OperatorFaults(World, Truth, _story, _cluster)).Schedule();
         else
             _faults.Schedule();
+        _faults.Copies?.Raised = _faults.KillAny;
+        _faults.Copies?.Schedule();
         if (trouble.HasFlag(ClusterTrouble.Clocks))
             new ClockFaults(World, _story, _cluster, _faults).Schedule();
         if (Flushes)

@@ -38,6 +38,11 @@ public sealed class ClusterSimulationTests
 
     [Fact]
     [Trait("kind", "long")]
+    public void Copies_rise_and_fall_under_writers_while_silos_fail() =>
+        RunAll(ClusterTrouble.Copies, SeedCount.Or(4, 40), "deaths", "changes to 3 copies", "changes to 1 copies");
+
+    [Fact]
+    [Trait("kind", "long")]
     public void Clients_that_die_or_are_away_for_too_long_leave_nothing_behind() =>
         RunAll(ClusterTrouble.Clients, Seeds / 2, nameof(Expire));
 

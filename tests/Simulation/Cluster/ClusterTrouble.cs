@@ -24,6 +24,9 @@ internal enum ClusterTrouble
     /// <summary>All frames are sealed, by keys that processes make anew when they start.</summary>
     Keys = 32,
 
+    /// <summary>The cluster begins with one copy, and its number changes all the time.</summary>
+    Copies = 64,
+
     /// <summary>Silos stop only with a permit, tenants change, and the named segment is sparse.</summary>
     Operators = 1024,
 }

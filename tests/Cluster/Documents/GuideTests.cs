@@ -7,12 +7,13 @@ public sealed class GuideTests
 {
     [Fact]
     [Trait("kind", "long")]
-    public async Task ItsCommandsBuildRepairAndRestoreACluster()
+    public async Task ItsCommandsBuildAClusterThatLosesNothing()
     {
         string programs = Path.Combine(Repository.Root, "out", "bin");
         Needs.Installed(File.Exists(Path.Combine(programs, "rum-kvs")), "out/bin/rum-kvs (run make)");
-        foreach (string program in (string[])["ip", "curl", "redis-cli"])
+        foreach (string program in (string[])["ip", "curl", "redis-cli", "perl"])
             Needs.Program(program);
+        Needs.Userfaultfd();
         string[] apart = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
         Assert.SkipUnless(OwnNetwork.Works("unshare", [.. apart, "true"]), "this machine does not permit namespaces");
 
@@ -23,16 +24,20 @@ public sealed class GuideTests
                 .. apart,
                 "bash",
                 Path.Combine(Repository.Root, "tests", "Cluster", "Documents", "guide.sh"),
-                Path.Combine(Repository.Root, "docs", "operating/first-cluster.md"),
                 programs,
+                Path.Combine(Repository.Root, "docs", "operating/first-cluster.md"),
+                Path.Combine(Repository.Root, "tests", "Cluster", "Documents", "failures.md"),
             ]
         );
-        Assert.True(await guide.ExitAsync(secondsMax: 400) == 0, guide.Output);
+        Assert.True(await guide.ExitAsync(secondsMax: 900) == 0, guide.Output);
         TestContext.Current.TestOutputHelper?.WriteLine(guide.Output);
         Assert.Contains("3 up", guide.Output);
         Assert.Contains("traffic is encrypted", guide.Output);
         Assert.Contains("rum_silo_ready 1", guide.Output);
         // Written, read after the silo died, overwritten with the new key, and read from the backup.
         Assert.Equal(["OK", "hello", "OK", "hello"], guide.Lines.Where(static line => line is "OK" or "hello"));
+        // Three kills, a rolling restart, a stop of all and a power cut; and two jobs.
+        Assert.Equal(6, guide.Lines.Count(static line => line.StartsWith("intact after ", StringComparison.Ordinal)));
+        Assert.Equal(2, guide.Lines.Count(static line => line == "verified"));
     }
 }

@@ -1,10 +1,9 @@
 #!/bin/bash
 # Runs the commands of docs/operating/first-cluster.md on three machines, each with its own network, home directory and
 # host name. A block runs on the machines that its first line names. Start it in new network, mount and PID namespaces.
-# usage: guide.sh PAGE DIRECTORY_OF_PROGRAMS
+# usage: guide.sh DIRECTORY_OF_PROGRAMS PAGE...
 set -euo pipefail
-guide=$1
-export PATH=$2:$PATH
+export PATH=$1:$PATH
 nearby=/tmp/rum-$(id -u)
 [ -d "$nearby" ] || mkdir -m 700 "$nearby"
 mount -t tmpfs rum /run
@@ -39,12 +38,12 @@ mount --bind "$HOME/nearby" "$3"
 { export -p; echo "cd $PWD"; } > "$HOME/state"
 END
 
-awk '/^```sh$/ { file = sprintf("/run/blocks/%02d", ++n); next } /^```$/ { file = "" } file { print > file }' "$guide"
+awk '/^```sh$/ { file = sprintf("/run/blocks/%02d", ++n); next } /^```$/ { file = "" } file { print > file }' "${@:2}"
 for block in /run/blocks/*; do
     read -r -a words < "$block"
     [ "${words[*]:0:2}" = "# on" ] || { echo "a block of the guide does not say where it runs: ${words[*]}"; exit 1; }
     for machine in "${words[@]:2}"; do
         echo "== $machine at ${SECONDS} s: $(sed -n 2p "$block")"
-        timeout --foreground 90 ip netns exec "$machine" unshare --uts bash /run/shell "$machine" "$block" "$nearby"
+        timeout --foreground 180 ip netns exec "$machine" unshare --uts bash /run/shell "$machine" "$block" "$nearby"
     done
 done

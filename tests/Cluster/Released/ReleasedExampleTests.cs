@@ -36,7 +36,10 @@ public sealed partial class ReleasedExampleTests
     [GeneratedRegex("```.*?```", RegexOptions.Singleline)]
     private static partial Regex Example();
 
-    // The release's number, and an option that has become the default.
-    [GeneratedRegex(@"\b0\.\d\.0|_0\.\d\.0| --commit each")]
+    // The release's number, what has become the default, a file that only the guide's test needs, and the layout.
+    [GeneratedRegex(
+        """\b0\.\d\.0|_0\.\d\.0|--commit each|--copies 2|umask 077|"snapshot-[a-z-]+": \S+|touch \S+/use-key.*"""
+            + """|echo \$! > kvs\.pid|\s"""
+    )]
     private static partial Regex Incidental();
 }

@@ -65,7 +65,7 @@ static uint32_t present_pages(const struct batch_tools *tools, uint64_t address,
 
 /*
  * The kernel moves neither a page that fork has shared nor one that is pinned for I/O. Breaking the sharing tells
- * them apart. The pages are present, so this cannot wait for the pager.
+ * them apart.
  */
 static long move_unshared(const struct batch_tools *tools, uint32_t page, uint32_t count)
 {
@@ -73,7 +73,7 @@ static long move_unshared(const struct batch_tools *tools, uint32_t page, uint32
     count = present_pages(tools, address, count);
     long result = faults_protect(tools->faults, address, (uint64_t)count * PAGE, 0);
     if (result != 0) return result;
-    KERNEL(madvise, address, (size_t)count * PAGE, MADV_POPULATE_WRITE);
+    faults_unshare(address, (uint64_t)count * PAGE);
     return move(tools, page, count);
 }
 

@@ -87,3 +87,15 @@ long faults_move(int file, uint64_t to, uint64_t from, uint64_t bytes)
     long result = KERNEL(ioctl, file, IOCTL_MOVE, &move);
     return move.moved > 0 ? move.moved : result;
 }
+
+/*
+ * The fault of a futex operation fails where that of MADV_POPULATE_WRITE would wait. This one adds 0 to a word, and
+ * wakes a waiter, for nothing, only if the word has one unlikely value.
+ */
+void faults_unshare(uint64_t start, uint64_t bytes)
+{
+    const uint32_t add_nothing = FUTEX_OP(FUTEX_OP_ADD, 0, FUTEX_OP_CMP_EQ, 0x7a5);
+    uint32_t unwatched = 0;
+    for (uint64_t page = start; page < start + bytes; page += PAGE)
+        KERNEL(futex, &unwatched, FUTEX_WAKE_OP_PRIVATE, 0, 0, page, add_nothing);
+}

@@ -23,4 +23,7 @@ long faults_check(int file, uint64_t start, uint64_t bytes);
 /* Returns the bytes that were moved, if there were any. */
 long faults_move(int file, uint64_t to, uint64_t from, uint64_t bytes);
 
+/* Ends the sharing of pages with a fork. It never waits for the pager, also if the program has just moved them away. */
+void faults_unshare(uint64_t start, uint64_t bytes);
+
 #endif

@@ -55,7 +55,7 @@ static void split(uint64_t address) { KERNEL(madvise, address, PAGE, MADV_COLD);
 static void unshare_and_split(int faults, uint64_t address)
 {
     if (faults_protect(faults, address & -(uint64_t)HUGE_BYTES, HUGE_BYTES, 0) != 0) return;
-    KERNEL(madvise, address, PAGE, MADV_POPULATE_WRITE);
+    faults_unshare(address, PAGE);
     split(address);
 }
 

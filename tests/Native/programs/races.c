@@ -2,6 +2,7 @@
 #include "check.h"
 
 #include <pthread.h>
+#include <sched.h>
 #include <sys/mman.h>
 
 #include "direct.h"
@@ -98,11 +99,53 @@ static void moves_onto_others(void) { race(move_onto); }
 
 static void resizes(void) { race(resize); }
 
+enum { SHARED_BYTES = 1 << 20, OTHER_BYTES = 6 << 20 };
+
+static char *places[2];
+static uint64_t delay = 1;
+static _Atomic int is_done;
+
+/* It touches no page, so it also runs while the other thread waits for one. Returns where the pages are in the end. */
+static void *move_back_and_forth(void *unused)
+{
+    (void)unused;
+    const int flags = MREMAP_MAYMOVE | MREMAP_FIXED | MREMAP_DONTUNMAP;
+    int at = 0;
+    for (; !is_done; at = !at) {
+        for (uint64_t turns = (delay = mix(delay)) % 40000; turns > 0 && !is_done; turns--) sched_yield();
+        CHECK(DIRECTLY(mremap, places[at], SHARED_BYTES, SHARED_BYTES, flags, places[!at]) != -1, "mremap");
+    }
+    return places[at];
+}
+
+/* Before a page that a fork has shared can leave, it must become the process's own. */
+static void moves_what_a_fork_has_shared(void)
+{
+    char *other = mapped(NULL, OTHER_BYTES);
+    for (int round = times(20, 500); round > 0; round--) {
+        pthread_t thread;
+        void *moved = NULL;
+        for (int i = 0; i < 2; i++) places[i] = mapped(places[i], SHARED_BYTES);
+        fill(places[0], SHARED_BYTES, round);
+        pid_t child = fork();
+        if (child == 0) _exit(pause());
+        CHECK(child > 0, "fork");
+        is_done = 0;
+        CHECK(pthread_create(&thread, NULL, move_back_and_forth, NULL) == 0, "thread");
+        fill(other, OTHER_BYTES, round);
+        is_done = 1;
+        CHECK(pthread_join(thread, &moved) == 0, "join");
+        CHECK(kill(child, SIGKILL) == 0 && waitpid(child, NULL, 0) == child, "the child");
+        verify(moved, SHARED_BYTES, round);
+    }
+}
+
 static const struct test tests[] = {
     {"discards", discards},
     {"replaces", replaces},
     {"moves_onto_others", moves_onto_others},
     {"resizes", resizes},
+    {"moves_what_a_fork_has_shared", moves_what_a_fork_has_shared},
 };
 
 int main(int argc, char **argv) { return RUN(tests); }

@@ -98,7 +98,9 @@ internal sealed record CaughtUp(SiloId Silo, Incarnation Incarnation, ShardId Sh
 /// </summary>
 internal sealed record Configure(byte Copies, bool AcrossRacks = false) : Command;
 
-/// <summary>Changes the number of copies of existing segments. A session may name only those that it writes.</summary>
+/// <summary>
+/// Changes the number of copies of existing segments. A session may name only those that it has open and could write.
+/// </summary>
 /// <param name="Copies">0: they follow the cluster from now on.</param>
 /// <param name="Segments">Empty: all that are not pinned.</param>
 internal sealed record SetCopies(SessionId Session, byte Copies, IReadOnlyList<SegmentId> Segments) : Command

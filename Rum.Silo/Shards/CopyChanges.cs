@@ -76,6 +76,11 @@ internal sealed class CopyChanges(
     private static IEnumerable<IGrouping<KeyOwner, SegmentRecord>> ByOwner(IEnumerable<SegmentRecord> some) =>
         some.GroupBy(static it => KeyOwner.Of(it.Id.Value));
 
+    private static bool MayChange(SessionId session, SegmentRecord segment) =>
+        session.Value == 0
+        || segment.Writer == session
+        || (segment.Readers.Contains(session.Value) && !segment.IsPublished);
+
     private IEnumerable<IGrouping<KeyOwner, SegmentRecord>> Lagging(byte copies) =>
         ByOwner(segments.Values.Where(it => it.FollowsCluster && it.Copies < copies));
 
@@ -85,11 +90,10 @@ internal sealed class CopyChanges(
             return new Refusal(RumError.Forbidden, "only an operator can change the copies of all segments.");
         foreach (SegmentId id in set.Segments)
         {
-            if (
-                !segments.TryGetValue(id.Value, out SegmentRecord? segment)
-                || (set.Session.Value != 0 && segment.Writer != set.Session)
-            )
+            if (!segments.TryGetValue(id.Value, out SegmentRecord? segment) || !MayChange(set.Session, segment))
                 return new Refusal(RumError.NotFound, $"{id} does not exist or is not this session's.");
+            if (set.Session.Value != 0 && segment.Writer.Value != 0 && segment.Writer != set.Session)
+                return new Refusal(RumError.SegmentBusy, "it is open for writing by another session.");
             if (segment.IsPinned)
                 return new Refusal(RumError.InvalidArgument, $"{segment.Title} is pinned to silos, and keeps those.");
         }

@@ -34,14 +34,15 @@ internal interface ICouncilSession
             : throw new CallException(answer.Error, answer.Message);
     }
 
-    /// <summary>Gives a segment that this session writes so many copies, unless that is 0, or throws.</summary>
-    void RequireCopies(SegmentId segment, int copies)
+    /// <summary>Gives an open segment so many copies, unless that is 0. Returns the refusal, if any.</summary>
+    Result? ChangeCopies(SegmentId segment, int copies)
     {
         if ((copies == 0 ? null : Show(segment).Info) is not { } info || info.Copies == copies)
-            return;
+            return null;
         string what = $"the copies of {info.Tag?.Title ?? $"{segment}"} from {info.Copies} to {copies}";
         if (Execute(new SetCopies(Session, (byte)copies, [segment])) is { Error: not RumError.None } refused)
-            throw new CallException(refused.Error, $"cannot change {what}: {refused.Message}");
+            return refused with { Message = $"cannot change {what}: {refused.Message}" };
         Host.Say($"rum: changing {what}, as requested; rum status shows the progress");
+        return null;
     }
 }

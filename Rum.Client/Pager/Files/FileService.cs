@@ -140,8 +140,8 @@ internal sealed partial class FileService : IDisposable
             SegmentResult segment = OpenSegment(name, write, copies, wait, out bool fresh);
             try
             {
-                if (write && !fresh)
-                    _council.RequireCopies(segment.Segment, copies);
+                if (write && !fresh && _council.ChangeCopies(segment.Segment, copies) is { } refusal)
+                    throw new CallException(refusal.Error, refusal.Message);
                 directory = new RemoteDirectory(
                     name,
                     new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags),

@@ -49,9 +49,9 @@ internal sealed class VolumeOpener(ICouncilSession council, byte defaultCopies)
             previous = council.Query(new GetLastWriter(reading.Segment)) is LastWriterAnswer last
                 ? last.Writer
                 : new LastWriter(details.Token, false);
-            result = council.Execute(new Open(council.Session, key, OpenMode.Write) { Tag = tag });
-            if (result.Error == RumError.None)
-                council.RequireCopies(reading.Segment, copies);
+            // No refusal may follow the open: a token that the disk's label lacks looks like a rollback.
+            result = council.ChangeCopies(reading.Segment, copies)
+                ?? council.Execute(new Open(council.Session, key, OpenMode.Write) { Tag = tag });
             if (result.Error != RumError.SegmentBusy || Environment.TickCount64 >= end)
                 return Checked(result);
             Thread.Sleep(BusyPause);

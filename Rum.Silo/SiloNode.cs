@@ -370,9 +370,10 @@ public sealed partial class SiloNode : IAsyncDisposable
         }
         if (_defect.Task.IsFaulted)
             await _defect.Task;
-        await member;
+        await member.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await end.CancelAsync();
         await keeper;
+        await member;
         LogStopping();
         using var patience = new CancellationTokenSource(LeavePatience);
         if (!_hasHandedOver)

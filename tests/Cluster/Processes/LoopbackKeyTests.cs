@@ -18,6 +18,7 @@ public sealed class LoopbackKeyTests
             async () => (await cluster.RumAsync("status")).Output.Contains("clients without a key are refused"),
             "rum status reports that keys are required"
         );
+        Assert.DoesNotContain("internal error", cluster.Silo(1).Said);
         string copy = Path.Combine(cluster.DataOf(1), "cluster.key");
         Assert.Equal(File.ReadAllText(Path.Combine(cluster.Data, "cluster.key")), File.ReadAllText(copy));
         Assert.Equal(Private, File.GetUnixFileMode(copy));

@@ -17,7 +17,7 @@ start_cluster() {
     printf '127.0.0.1:%s\n' "${ports[@]}" > "$at/machines.csv"
     for ((i = 0; i < count; i++)); do
         "${out[$1]}/bin/rum" silo run --machines "$at/machines.csv" --self "127.0.0.1:${ports[i]}" --memory 1G \
-            --transport udp --data "$at/data-$i" "${first[@]}" > "$at/$i.log" 2>&1 &
+            --transport udp --security none --data "$at/data-$i" "${first[@]}" > "$at/$i.log" 2>&1 &
         pids+=($!)
         pid_of[$1$i]=$! first=()
         wait_for "$at/$i.log" "Orleans has joined" $!

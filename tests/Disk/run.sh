@@ -34,6 +34,7 @@ start_silo() {
     local end=$((SECONDS + 120))
     [ ! -e "$logs/$1.log" ] || mv "$logs/$1.log" "$logs/$1-$SECONDS.log"
     out/bin/rum silo run --machines "$RUM_MACHINES" --self "10.0.0.254:$1" --plane static --lease 60s --http off \
+        --snapshot-every 0s --snapshot-on-stop false --hand-over 0s \
         "${@:2}" > "$logs/$1.log" 2>&1 &
     silos[$1]=$!
     until grep -qs ' under the name ' "$logs/$1.log"; do
@@ -50,7 +51,7 @@ kill_silo() {
 }
 
 # Only the last two hold pages, so the one that is killed holds a copy of each.
-start_silo 7400 --memory 0 --init --data "$place/data"
+start_silo 7400 --memory 0 --init --copies 1 --data "$place/data"
 for port in 7402 7404; do start_store $port; done
 export RUM_KEY_FILE=$place/data/cluster.key
 (umask 077 && out/bin/rum key tenant guest > "$shared/guest.key")

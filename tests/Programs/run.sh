@@ -36,7 +36,8 @@ unset "${!RUM_@}"
 export ROOT=$PWD PATH=$place/out/bin:$PATH RUM_MACHINES=$place/machines.csv RUM_KEY_FILE=$place/private/cluster.key
 printf '127.0.0.1:%s\n' 7400 7410 > "$RUM_MACHINES"
 rum key init "$RUM_KEY_FILE" > /dev/null
-first=(--init)
+# The two silos hold the programs only once.
+first=(--init --copies 1)
 for port in 7400 7410; do
     rum silo run --machines "$RUM_MACHINES" --self 127.0.0.1:$port "${first[@]}" --data "$place/data$port" \
         --key-file "$RUM_KEY_FILE" --memory 1G --transport udp --plane orleans --http off > "$place/$port.log" 2>&1 &

@@ -25,7 +25,9 @@ public sealed class RightsTests(SharedSilo silo)
         using S3Process first = S3Process.Start([.. store, "--http", $"{there}"]);
         Assert.Equal(1, await first.ExitAsync());
         Assert.Contains($"cannot listen on HTTP address {there}", first.Errors);
-        Assert.Contains("access key ", first.Output);
+        string file = first.Output.Split(' ')[^1].Trim();
+        Assert.StartsWith("access key ", await File.ReadAllTextAsync(file));
+        File.Delete(file);
     }
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed class JsonNamesTests
 {
     private const string Known = """
         CheckReport: point state found fixes
-        ClusterReport: cluster_id generation decree shards copies sessions segments capacity_bytes charged_bytes survivable silos council snapshot last_snapshot across_racks tenants root_keys old_key_users warnings recovery plane
+        ClusterReport: cluster_id generation decree shards copies sessions segments capacity_bytes charged_bytes survivable silos council snapshot last_snapshot across_racks tenants copies_obstacle root_keys old_key_users warnings recovery plane
         DoneReport: done detail
         EventReport: number at_ms decree kind text
         HealthReport: ready trouble silent

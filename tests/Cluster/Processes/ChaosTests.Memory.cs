@@ -25,7 +25,7 @@ public sealed partial class ChaosTests
         LimitedGroup[] groups = [a, b, c];
         int[] ports = [.. groups.Select(static _ => Ports.Free())];
         File.WriteAllLines(machines, ports.Select(static port => $"127.0.0.1:{port}"));
-        using NativeProgram first = StartSilo(0, "--init"),
+        using NativeProgram first = StartSilo(0, "--init", "--copies", "1"),
             second = StartSilo(1),
             third = StartSilo(2);
         NativeProgram[] silos = [first, second, third];

@@ -73,7 +73,7 @@ public sealed class CommandLineTests
     [InlineData("rum status --silo banana", "--silo: 'banana' is not an IP address")]
     [InlineData(
         "rum cluster init --data d --copies two",
-        "Cannot parse argument 'two' for option '--copies'. Expected: Default number of copies"
+        "Cannot parse argument 'two' for option '--copies'. Expected: Copies of each page"
     )]
     [InlineData("rum demo --mib 0", "--mib: '0' is invalid")]
     public async Task UsageErrorsExitWith2AndNameWhatIsWrong(string line, string expected)

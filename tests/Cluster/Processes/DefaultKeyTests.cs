@@ -31,12 +31,16 @@ public sealed class DefaultKeyTests
         await silo.WaitForErrorAsync("joined as silo 1 under");
         Assert.Contains("peers without a key of this cluster are refused", silo.Errors);
 
+        // Another machine or user does not find the key that the silo offers.
+        string offered = NearbyKeys.PathOf(new IPEndPoint(IPAddress.Parse(First), 7400));
+        File.Delete(offered);
         using (RumProcess stranger = Start(Second, machines))
         {
             Assert.NotEqual(0, await stranger.ExitAsync());
             Assert.Contains("the cluster requires a key, and this silo has none", stranger.Errors);
             Assert.Contains("--key-file FILE", stranger.Errors);
         }
+        File.CreateSymbolicLink(offered, key);
         using RumProcess second = Start(Second, machines, "--key-file", key);
         await second.WaitForErrorAsync("joined as silo 2 under");
         // This user's programs on this machine need nothing; others say what they lack.
@@ -148,7 +152,7 @@ public sealed class DefaultKeyTests
             "--memory",
             "1M"
         );
-        await silo.SaysAsync("joined as silo 1 under");
+        Assert.Equal(1, await silo.ExitAsync());
         Assert.Contains("is open to other users", silo.Said);
         Assert.DoesNotContain("traffic is encrypted", silo.Said);
     }

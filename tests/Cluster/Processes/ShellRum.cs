@@ -18,6 +18,7 @@ internal sealed class ShellRum(string script, params string[] arguments)
                 "silo",
                 "run",
                 "--init",
+                "--security=none",
                 "--machines",
                 directory.File("machines.csv"),
                 "--data",

@@ -63,7 +63,8 @@ public sealed class StrangerTests
         second.Say("read");
         await second.WaitForAsync("read own");
         Assert.Contains("read own 4096, foreign 0, gone 0", second.Output);
-        Assert.Equal(0, await first.EndAsync());
+        // Its exit cannot flush its segment.
+        Assert.Equal(1, await first.EndAsync());
         Assert.Equal(0, await second.EndAsync());
     }
 

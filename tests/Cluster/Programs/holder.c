@@ -9,6 +9,7 @@
  */
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -84,11 +85,9 @@ int main(void)
     setvbuf(stdout, NULL, _IOLBF, 0);
     if (rum_init(NULL) != 0) return printf("failed: %s\n", rum_last_error()) > 0;
     for (char line[256]; fgets(line, sizeof line, stdin) != NULL;) {
-        char verb[WORD_MAX] = "", name[WORD_MAX] = "", silo[32] = "";
-        size_t mib = 0;
-        int byte = 0;
-        sscanf(line, "%63s %63s %zu %d %31s", verb, name, &mib, &byte, silo);
-        int result = obey(verb, find(name), mib, byte, silo);
+        char verb[WORD_MAX] = "", name[WORD_MAX] = "", mib[32] = "", byte[32] = "", silo[32] = "";
+        (void)sscanf(line, "%63s %63s %31s %31s %31s", verb, name, mib, byte, silo);
+        int result = obey(verb, find(name), strtoul(mib, NULL, 10), (int)strtol(byte, NULL, 10), silo);
         if (result == 0) puts("done");
         else printf("failed: %s\n", result == 1 ? "wrong data" : rum_last_error());
     }

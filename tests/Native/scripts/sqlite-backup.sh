@@ -1,3 +1,4 @@
+#!/bin/sh
 # Backups from the silos by Debian's sqlite3 and $1, the extension; says what became of each.
 extension=$1
 ask() { printf '.load %s\n.log stderr\n.open %s\n%s\n' "$extension" "'file:backed-up/app.db?vfs=rum'" "$1" | sqlite3 2>&1; }

@@ -253,8 +253,14 @@ internal sealed class ClusterFaults(
     /// <summary>No silo hears another, so no council of several has a majority; pages must go on.</summary>
     private void Split(long forNs)
     {
-        if (cluster.Machines.Exists(machine => !IsSound(machine)))
+        if (cluster.IsCalm)
             return;
+        if (cluster.Machines.Exists(machine => !IsSound(machine)))
+        {
+            // All are sound too seldom to leave this to chance.
+            world.After(100_000_000, () => Split(forNs));
+            return;
+        }
         story.Count("splits");
         world.Headline("network", "lets no silo hear another for {0} us", forNs / 1000);
         foreach (SiloMachine machine in cluster.Machines)

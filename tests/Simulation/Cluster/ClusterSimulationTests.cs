@@ -141,7 +141,7 @@ public sealed class ClusterSimulationTests
     [Fact]
     public void A_silo_that_drops_a_shard_before_it_has_the_view_is_caught() =>
         Caught(
-            new BrokenCluster { Council = council => new DropsBeforeTheView(council), Shows = 3 },
+            new BrokenCluster { Council = council => new DropsBeforeTheView(council), Shows = 15 },
             seeds: 100,
             ClusterTrouble.None,
             " sees ",

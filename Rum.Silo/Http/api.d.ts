@@ -16,7 +16,7 @@ interface SeatReport { seat: string; silo: number; endpoint: string; role: strin
 interface ClusterReport {
   cluster_id: string; generation: number; decree: number; shards: ShardsReport; copies: number; sessions: number; segments: number; capacity_bytes: number; charged_bytes: number;
   survivable: string; silos: SiloReport[]; council: SeatReport[]; snapshot: object | null; last_snapshot: object | null; across_racks: boolean; tenants: TenantReport[];
-  copies_obstacle?: string; root_keys: number; old_key_users: string[]; warnings: string[]; recovery: object | null;
+  copies_obstacle: string | undefined; root_keys: number; old_key_users: string[]; warnings: string[]; recovery: object | null;
   plane: PlaneReport | null;
 }
 

@@ -8,7 +8,7 @@
 
 #include "runtimes.h"
 
-enum { DEFAULT_MIB_MAX = 4 << 10, GROWTH_PERCENT_MIN = 30, GROWTH_PERCENT_MAX = 300 };
+enum { DEFAULT_MIB_MAX = 4 << 10, FIRST_LIMIT_MIB = 256, GROWTH_PERCENT_MIN = 30, GROWTH_PERCENT_MAX = 300 };
 
 /* A size from a file, as with --env-file, is not seen here. Node.js applies it later, so it still wins. */
 static int has_size(void)
@@ -30,6 +30,12 @@ static long growth_percent(size_t local)
     return percent >= GROWTH_PERCENT_MAX ? 0 : percent < GROWTH_PERCENT_MIN ? GROWTH_PERCENT_MIN : percent;
 }
 
+/* Under a high limit V8's first full collection ignores how much memory there is. 0 leaves the choice to V8. */
+static size_t first_limit(size_t local)
+{
+    return local / 4 < FIRST_LIMIT_MIB ? local / 4 : 0;
+}
+
 void runtimes_size_node(void)
 {
     /* Other programs that embed V8 may carry bytecode, which is valid only for the flags that it was built with. */
@@ -39,8 +45,8 @@ void runtimes_size_node(void)
     void (*set_flags)(const char *) = (void (*)(const char *))dlsym(RTLD_DEFAULT, "_ZN2v82V818SetFlagsFromStringEPKc");
     struct heap_sizes sizes;
     if (set_flags == NULL || has_size() || !runtimes_measure(&sizes)) return;
-    char flags[96];
-    snprintf(flags, sizeof flags, "--max-old-space-size=%zu --heap-growing-percent=%ld", sizes.heap,
-             growth_percent(sizes.local));
+    char flags[128];
+    snprintf(flags, sizeof flags, "--max-old-space-size=%zu --initial-old-space-size=%zu --heap-growing-percent=%ld",
+             sizes.heap, first_limit(sizes.local), growth_percent(sizes.local));
     set_flags(flags);
 }

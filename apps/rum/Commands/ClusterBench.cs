@@ -19,18 +19,23 @@ internal static class ClusterBench
         command.Options.Add(
             new Option<bool>("--cluster") { Description = "Measure the running cluster (the default)" }
         );
+        var pathOnly = new Option<bool>("--no-faults")
+        {
+            Description = "Only write and read pages over the network, which needs no permission for page faults",
+        };
+        command.Options.Add(pathOnly);
         ClusterOptions options = new ClusterOptions().AddTo(command);
         options.Json.Description = "Print one JSON object per silo instead of a table";
-        command.SetAction((parsed, _) => RunAsync(options, parsed));
+        command.SetAction((parsed, _) => RunAsync(options, parsed, parsed.GetValue(pathOnly)));
         return command;
     }
 
-    private static async Task<int> RunAsync(ClusterOptions options, ParseResult parsed)
+    private static async Task<int> RunAsync(ClusterOptions options, ParseResult parsed, bool pathOnly)
     {
         using CommandCouncil council = options.OpenCouncil(parsed, CancellationToken.None);
         ClusterView view = (await council.AskAsync<ViewAnswer>(new GetView(0))).View!;
         Member[] silos = [.. view.Members.Where(static silo => silo.State != MemberState.Left)];
-        await using RumClient client = await ConnectAsync(silos);
+        await using RumClient? client = pathOnly ? null : await ConnectAsync(silos);
         var survey = new ClusterSurvey(council, client);
         var measured = new List<SiloFigures>();
         foreach (Member silo in silos)

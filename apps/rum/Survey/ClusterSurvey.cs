@@ -7,9 +7,9 @@ namespace Rum.Cli.Survey;
 
 /// <summary>
 /// <c>rum bench --cluster</c>: measures each silo of a running cluster from this machine, on a segment of its own.
-/// Faults and scans take the transport that a program would take here.
+/// Faults and scans take the transport that a program would take here. Without a client, it measures neither.
 /// </summary>
-internal sealed class ClusterSurvey(CommandCouncil council, RumClient client)
+internal sealed class ClusterSurvey(CommandCouncil council, RumClient? client)
 {
     /// <summary>The local cache that the client must have, an eighth of a segment.</summary>
     public const long CacheBytes = 8 << 20;
@@ -28,6 +28,8 @@ internal sealed class ClusterSurvey(CommandCouncil council, RumClient client)
         try
         {
             figures = await MeasurePathAsync(silo, figures);
+            if (client is null)
+                return figures;
             await using RumSegment segment = await client.AllocateAsync(
                 (long)SegmentPages * Layout.PageSize,
                 new RumAllocation { Silo = silo.Id.Value, Copies = 1 }

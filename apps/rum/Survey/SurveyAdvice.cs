@@ -17,7 +17,9 @@ internal static class SurveyAdvice
         Near = 0.7;
 
     public static IReadOnlyList<string> For(SiloFigures silo) =>
-        silo.Error is { } error ? [error] : [.. OfPath(silo), OfFaults(silo), OfScans(silo)];
+        silo.Error is { } error ? [error]
+        : silo.FaultP50Us > 0 ? [.. OfPath(silo), OfFaults(silo), OfScans(silo)]
+        : [.. OfPath(silo)];
 
     private static IEnumerable<string> OfPath(SiloFigures silo)
     {

@@ -35,7 +35,7 @@ spec:
       command: [rum-demo, "16"]
       {{- else }}
       # The default seccomp profile blocks userfaultfd, so this one transfers pages without page faults.
-      command: [rum, bench, round-trip, --transport, udp, --depth, "8", --ops, "4096"]
+      command: [rum, bench, --no-faults]
       {{- end }}
       {{- toYaml $program | nindent 6 }}
       {{- include "rum.testProgram" . | nindent 6 }}

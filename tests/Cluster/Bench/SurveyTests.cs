@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Rum.Cli.Survey;
+using Rum.FastPath.Keys;
 
 namespace Rum.Cluster.Tests.Bench;
 
@@ -41,6 +42,31 @@ public sealed class SurveyTests
         Assert.NotEqual(0, silo.GetProperty("advice").GetArrayLength());
         (_, output, _) = await RumProcess.RunAsync("segment", "list", "--machines", cluster.Machines, "--json");
         Assert.DoesNotContain("\"id\"", output);
+    }
+
+    [Fact]
+    public async Task The_charts_test_measures_only_the_path_with_a_tenant_key()
+    {
+        using var directory = new TemporaryDirectory();
+        string root = directory.File("cluster.key"),
+            tenant = directory.File("web.key");
+        ClusterKeys.Create(root);
+        File.WriteAllText(tenant, ClusterKeys.Read(root).OfTenantNamed("web"));
+        using var cluster = new TestCluster(1) { KeyFile = root };
+        await cluster.StartAllAsync();
+        const string Start = "command: [rum, bench";
+        string[] options = File.ReadLines(Path.Combine(Repository.Root, "k8s/chart/templates/test.yaml"))
+            .Single(static line => line.Contains(Start))
+            .Split(Start)[1]
+            .Split([',', ' ', ']'], StringSplitOptions.RemoveEmptyEntries);
+        using RumProcess rum = RumProcess.Start(
+            new Dictionary<string, string> { ["RUM_KEY_FILE"] = tenant, ["RUM_MACHINES"] = cluster.Machines },
+            ["bench", .. options, "--json"]
+        );
+        Assert.True(await rum.ExitAsync() == 0, rum.Errors + rum.Output);
+        JsonElement silo = JsonDocument.Parse(rum.Output).RootElement;
+        Assert.True(silo.GetProperty("round_trip_us").GetDouble() > 0);
+        Assert.Equal(0, silo.GetProperty("fault_p50_us").GetDouble());
     }
 
     [Fact]

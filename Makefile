@@ -167,7 +167,7 @@ benches: native $(addprefix $(OUT)/bin/bench/,$(BENCHES))
 
 $(OUT)/bin/bench/%: bench/%.c $(wildcard bench/*.h) $(HEADERS) | native
 	@mkdir -p $(@D)
-	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) $(if $(filter dpdk,$*),$(DPDK_FLAGS)) -I$(OUT)/include -o $@ $< -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN/../../lib' $(if $(filter fault file heap curve stall saved,$*),-lrum) $(if $(filter dpdk,$*),$(DPDK_LIBS)) -lpthread -lm
+	$(CC) -std=c11 -D_GNU_SOURCE $(CFLAGS) $(WARNINGS) $(if $(filter dpdk,$*),$(DPDK_FLAGS)) -I$(OUT)/include -o $@ $< -L$(OUT)/lib -Wl,-rpath,'$$ORIGIN/../../lib' $(if $(filter fault file heap stall saved,$*),-lrum) $(if $(filter dpdk,$*),$(DPDK_LIBS)) -lpthread -lm
 
 demo: install-packages ## Run a program on three local silos; DEMO_MIB=512 DEMO_CACHE_MIB=64 DEMO_COPIES=1 PLANE=static
 	$(if $(ONLY_LIST),@:,@$(MAKE) --no-print-directory -o install-packages ONLY_RUM=yes $(OUT)/bin/demo)

@@ -18,7 +18,7 @@
 // --memory local takes memory of this machine instead: what its own swap makes of it, in a control group with a limit
 // (rum-bench sets it up).
 //
-// Usage: fault --pattern read|write|mixed|scan|store|blend|idle [--memory remote|local] [--mib 256] [--ops 200000]
+// Usage: fault --pattern read|write|scan|store|blend|idle [--memory remote|local] [--mib 256] [--ops 200000]
 //              [--threads 1] [--cpu N] [--seed 1] [--peers PID,...] [--trace FILE] [--laps] [--small-pages]
 //              [--silos IP:PORT,...] [--ms N] [--apart]
 #include <getopt.h>
@@ -31,7 +31,7 @@
 
 enum { PAGE = 4096, HIT_NS = 700, TOUCHED = 1, RESUMED = 8 };
 
-enum pattern { READ, WRITE, MIXED, SCAN, STORE, BLEND, IDLE };
+enum pattern { READ, WRITE, SCAN, STORE, BLEND, IDLE };
 
 struct worker {
     pthread_t thread;
@@ -114,7 +114,7 @@ static void *work(void *argument) {
     uint64_t length = apart ? pages / (uint64_t)threads : pages, first = apart ? length * (uint64_t)w->index : 0;
     for (uint64_t i = 0; i < share; i++) {
         uint64_t r = next_random(&w->seed);
-        int store = pattern == WRITE || (pattern == MIXED && (r & 1));
+        int store = pattern == WRITE;
         if (trace != NULL)
             touch_traced(w, (r >> 1) % pages, store);
         else
@@ -209,10 +209,10 @@ static uint64_t measure_lap(struct worker *workers) {
 }
 
 static enum pattern parse_pattern(const char *name) {
-    static const char *const names[] = {"read", "write", "mixed", "scan", "store", "blend", "idle"};
+    static const char *const names[] = {"read", "write", "scan", "store", "blend", "idle"};
     for (int i = 0; i <= IDLE; i++)
         if (strcmp(name, names[i]) == 0) return (enum pattern)i;
-    fprintf(stderr, "fault: no pattern \"%s\"; there are read, write, mixed, scan, store, blend, idle\n", name);
+    fprintf(stderr, "fault: no pattern \"%s\"; there are read, write, scan, store, blend, idle\n", name);
     exit(2);
 }
 
@@ -247,7 +247,7 @@ int main(int argc, char **argv) {
         return 2;
     }
     if (trace_path != NULL && (threads != 1 || by_turns || pattern >= SCAN)) {
-        fprintf(stderr, "fault: --trace goes with one thread, one lap and read, write or mixed\n");
+        fprintf(stderr, "fault: --trace goes with one thread, one lap and read or write\n");
         return 2;
     }
     pin(cpu);

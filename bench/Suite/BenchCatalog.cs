@@ -1,8 +1,7 @@
 namespace Rum.Bench;
 
 /// <summary>
-/// Everything that <c>rum-bench</c> measures, in the order in which it is measured: floors, RUM, its calls, peers,
-/// curves.
+/// Everything that <c>rum-bench</c> measures, in the order in which it is measured: floors, RUM, its calls, peers.
 /// </summary>
 internal static class BenchCatalog
 {
@@ -34,12 +33,10 @@ internal static class BenchCatalog
         .. CallSteps.All(),
         .. OrleansSteps.All(),
         .. PlaneSteps.All(),
-        .. CouncilSteps.All(),
         .. ReplicaSteps.All(),
-        .. FailureSteps.All(),
+        FailureSteps.Step(),
         .. SnapshotSteps.All(),
         .. PeerSteps.All(),
-        .. CurveSteps.All(),
         .. NetworkSteps.All(),
     ];
 }

@@ -27,12 +27,8 @@ internal static partial class BenchCommands
             HelpName = "ip:port",
             Required = true,
         };
-        var load = new Option<bool>("--load")
-        {
-            Description = "Only generate load: create and free segments until killed",
-        };
         Option<string> peers = PeersOption();
-        foreach (Option option in new Option[] { machines, http, load, peers })
+        foreach (Option option in new Option[] { machines, http, peers })
             command.Options.Add(option);
         command.SetAction(
             (parsed, _) =>
@@ -41,8 +37,7 @@ internal static partial class BenchCommands
                         .ReadMachines(parsed.GetRequiredValue(machines))
                         .Machines.Select(machine => machine.Endpoint),
                     parsed.GetRequiredValue(http),
-                    parsed.GetValue(peers)!,
-                    parsed.GetValue(load)
+                    parsed.GetValue(peers)!
                 )
         );
         bench.Subcommands.Add(command);

@@ -271,19 +271,13 @@ internal static partial class BenchCommands
             DefaultValueFactory = _ => 1,
         };
         var write = new Option<bool>("--write") { Description = "Write pages instead of reading them" };
-        var deliver = new Option<bool>("--deliver")
-        {
-            Description = "Copy each page out of the driver, as the pager does",
-        };
         var apart = new Option<bool>("--apart")
         {
             Description = "Write --copies unreplicated pages at once, each to a different silo",
         };
         Option<string> peers = PeersOption();
         Option<bool> laps = LapsOption();
-        foreach (
-            Option option in new Option[] { transport, depth, operations, copies, write, apart, deliver, peers, laps }
-        )
+        foreach (Option option in new Option[] { transport, depth, operations, copies, write, apart, peers, laps })
             command.Options.Add(option);
         command.SetAction(
             async (parsed, cancellation) =>
@@ -310,8 +304,7 @@ internal static partial class BenchCommands
                     parsed.GetValue(write),
                     parsed.GetValue(apart),
                     parsed.GetValue(peers)!,
-                    parsed.GetValue(laps),
-                    parsed.GetValue(deliver)
+                    parsed.GetValue(laps)
                 );
             }
         );

@@ -50,9 +50,6 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     /// <summary>The local cache, an eighth of it.</summary>
     public int CacheMib => Mib / 8;
 
-    /// <summary>MiB that the program of the slow-down curves ranges over.</summary>
-    public int CurveMib => 64;
-
     /// <summary>A program of the benchmark.</summary>
     public string Program(string name) => Path.Combine(outDirectory, "bin", "bench", name);
 
@@ -145,19 +142,6 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
             ? ["taskset", "-c", cpu.ToString(CultureInfo.InvariantCulture)]
             : [];
         return new BenchProgram([.. at, .. pinned, .. CommandOf(arguments)], environment);
-    }
-
-    /// <summary>
-    /// Starts <c>rum</c> itself, pinned to a CPU, and waits until it has printed a line; it is killed when disposed.
-    /// </summary>
-    public BenchLoad Load(int? cpu, IEnumerable<string> arguments)
-    {
-        if (_stopped)
-            throw new BenchException("stopped");
-        string[] command = CommandOf(arguments);
-        return cpu is int pinned
-            ? BenchLoad.Start("taskset", ["-c", pinned.ToString(CultureInfo.InvariantCulture), .. command])
-            : BenchLoad.Start(command[0], command[1..]);
     }
 
     private string[] CommandOf(IEnumerable<string> arguments)

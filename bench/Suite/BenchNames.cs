@@ -102,5 +102,5 @@ internal sealed class BenchNames
 
     // What runs over DPDK is named after its devices.
     private static string[] Expand(string asked) =>
-        asked == "dpdk" ? ["floor.dpdk", "*.vhost", "*.packet", "*.veth", "loss", "fair"] : [asked];
+        asked == "dpdk" ? ["floor.dpdk", "*.vhost", "*.packet", "*.veth"] : [asked];
 }

@@ -48,13 +48,8 @@ internal sealed class BenchServer : IDisposable
     public string KeyFile => IsSealed(Kind) ? KeyIn(_directory) : "";
 
     /// <summary>What RUM_DPDK says to its client, where it serves over DPDK.</summary>
-    public string DpdkOfClient => DpdkOf(0);
-
-    /// <summary>The same for the client of another of its ports.</summary>
-    public string DpdkOf(int port) =>
-        "--no-huge --vdev="
-        + BenchDevices.OfProgram(Kind, _directory, port)
-        + BenchDevices.OptionsOf(Kind, Trace("client"));
+    public string DpdkOfClient =>
+        "--no-huge --vdev=" + BenchDevices.OfProgram(Kind, _directory) + BenchDevices.OptionsOf(Kind, Trace("client"));
 
     /// <summary>The trace of an end of it ("program", "client", "silo"), where it is traced.</summary>
     public string Trace(string end) => TraceIn(_directory, end);

@@ -9,8 +9,7 @@ namespace Rum.Bench;
 /// Two network namespaces without names, joined by a pair of interfaces, each kept by a process that sleeps: nothing is
 /// left of them when these end, also when this
 /// process is killed. The silo is at the one end, the program at the other, so that the kernel doesn't take a short
-/// cut. With a third namespace between them, whose bridge can lose frames that have left their end: what an end's own
-/// hook drops, a packet socket keeps and sends again.
+/// cut. With a third namespace between them, whose bridge can limit the rate.
 /// </summary>
 internal sealed class BenchWire : IDisposable
 {
@@ -103,20 +102,6 @@ internal sealed class BenchWire : IDisposable
 
     /// <summary>What a command that runs at the program's end begins with.</summary>
     public string[] AtProgram => ["nsenter", "--net=" + Net(_program), "--"];
-
-    /// <summary>Lets the bridge lose so many in a thousand of the frames that come from each end.</summary>
-    public void Lose(int perMille)
-    {
-        Inside(Middle, "nft", "flush", "ruleset");
-        if (perMille == 0)
-            return;
-        Inside(
-            Middle,
-            "nft",
-            $"table netdev bench {{ chain in {{ type filter hook ingress devices = {{ {InMiddle(SiloFace)}, "
-                + $"{InMiddle(ProgramFace)} }} priority 0; numgen random mod 1000 < {Text(perMille)} drop; }}; }}"
-        );
-    }
 
     /// <summary>Gives the bridge's port toward the program a rate, in tc's notation, and a queue.</summary>
     public void LimitToProgram(string rate, int queueBytes) =>

@@ -36,7 +36,7 @@ internal static class RoundTrip
     /// Runs <paramref name="operations"/> reads, or writes, of pages with so many copies, <paramref name="depth"/>
     /// outstanding. <paramref name="apart"/>: writes, one at a time, of a page with one copy at each of so many silos:
     /// the work of so many copies at as many silos without anything of replication. <paramref name="laps"/>: as often
-    /// as it is told to. <paramref name="deliver"/>: <see cref="TransportProbe.Delivers"/>.
+    /// as it is told to.
     /// </summary>
     public static async Task<int> RunAsync(
         CommandCouncil council,
@@ -47,8 +47,7 @@ internal static class RoundTrip
         bool write,
         bool apart,
         string peers,
-        bool laps,
-        bool deliver
+        bool laps
     )
     {
         var opened = (SessionResult)
@@ -105,7 +104,7 @@ internal static class RoundTrip
         )
         {
             client.SetRoutes(Connect(view, transport));
-            Measure(client, segments, depth, operations, write || apart, peers, laps, deliver);
+            Measure(client, segments, depth, operations, write || apart, peers, laps);
         }
         await council.DecideAsync(new CloseSession(opened.Session));
         return ExitCode.Ok;
@@ -174,11 +173,10 @@ internal static class RoundTrip
         int operations,
         bool write,
         string peers,
-        bool laps,
-        bool deliver
+        bool laps
     )
     {
-        using var probe = new TransportProbe(client, segments[0], Pages, depth) { Delivers = deliver };
+        using var probe = new TransportProbe(client, segments[0], Pages, depth);
         probe.Fill();
         for (long begun = MonotonicClock.NowNs; MonotonicClock.NowNs - begun < WarmUpNs; )
             Run(operations / 10);

@@ -16,7 +16,7 @@ internal sealed record WireSettings(int Mtu = 9000, bool Offload = true, WireMid
         return new(
             words.Contains("1500") ? 1500 : 9000,
             !words.Contains("soft"),
-            words.Contains("lossy") || words.Contains("narrow") ? WireMiddle.Bridge
+            words.Contains("narrow") ? WireMiddle.Bridge
                 : words.Contains("far") ? WireMiddle.Gap
                 : WireMiddle.Nothing
         )
@@ -31,7 +31,7 @@ internal enum WireMiddle
 {
     Nothing,
 
-    /// <summary>A bridge, which can lose packets or limit their rate.</summary>
+    /// <summary>A bridge, which can limit the rate.</summary>
     Bridge,
 
     /// <summary>Two interfaces, between which a relay must pass the packets.</summary>

@@ -31,9 +31,6 @@ internal sealed unsafe class TransportProbe : IDisposable
             channel.Lend((byte*)_buffers.Start + (long)i * Layout.PageSize);
     }
 
-    /// <summary>Whether a page that is left in the driver's memory is copied out, as a pager must.</summary>
-    public bool Delivers { get; init; }
-
     /// <summary>If no request ends for this long, a call throws <see cref="TimeoutException"/>. 0: it waits.</summary>
     public long TimeoutNs { get; init; }
 
@@ -125,8 +122,6 @@ internal sealed unsafe class TransportProbe : IDisposable
                 throw new InvalidOperationException($"A page request ended with {_completions[i].Status}.");
             if (_completions[i].Lent)
                 _channel.Lend(_completions[i].Image);
-            else if (Delivers && _completions[i].Image != null)
-                PageCopy.Copy(_completions[i].Image, _buffers.Start);
         }
         return ended;
     }

@@ -33,8 +33,8 @@ internal sealed class OrleansCalls(GrainCalls calls, IGrainFactory grains, strin
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
     private uint _counter;
 
-    /// <summary>Measures against a running silo on the Orleans plane, or keeps it busy.</summary>
-    public static async Task<int> RunAsync(IEnumerable<IPEndPoint> silos, string http, string peers, bool load)
+    /// <summary>Measures against a running silo on the Orleans plane.</summary>
+    public static async Task<int> RunAsync(IEnumerable<IPEndPoint> silos, string http, string peers)
     {
         IPEndPoint[] gateways = [.. silos.Select(OrleansSettings.GatewayOf)];
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
@@ -57,7 +57,7 @@ internal sealed class OrleansCalls(GrainCalls calls, IGrainFactory grains, strin
         IGrainFactory factory = host.Services.GetRequiredService<IGrainFactory>();
         var calls = new GrainCalls(factory, TimeSpan.FromSeconds(20));
         var bench = new OrleansCalls(calls, factory, http, peers);
-        await (load ? bench.LoadAsync() : bench.MeasureAsync());
+        await bench.MeasureAsync();
         await host.StopAsync();
         return ExitCode.Ok;
     }
@@ -74,22 +74,6 @@ internal sealed class OrleansCalls(GrainCalls calls, IGrainFactory grains, strin
         Print("orleans.create_free.fsync", 2 * await SyncUsAsync(), 0, 0, default);
         await PipelinedAsync(session);
         await HeartbeatsAsync();
-    }
-
-    private async Task LoadAsync()
-    {
-        SessionId session = await OpenAsync();
-        // One that was killed before may have left its segments behind: they have names.
-        string name = $"load {session.Value}";
-        await MakeAndFreeAsync(session, 0, SegmentKey.FromName(name).Value, 1);
-        Console.WriteLine("{\"name\":\"orleans.load\"}");
-        Task load = AllSlotsAsync(session, name, uint.MaxValue / 2);
-        while (!load.IsCompleted)
-        {
-            await grains.GetGrain<IClusterGrain>(0).RenewAsync([session.Value]);
-            await Task.WhenAny(load, Task.Delay(TimeSpan.FromSeconds(2)));
-        }
-        await load;
     }
 
     private Task AllSlotsAsync(SessionId session, string name, uint laps) =>

@@ -13,19 +13,7 @@ internal static class DpdkSteps
     private const int StageRounds = 100_000;
 
     public static IEnumerable<BenchStep> All() =>
-        [
-            .. OverDpdk(Vhost, NoDpdk),
-            .. OverDpdk(Packet, static () => NoDpdk() ?? BenchWire.Missing()),
-            Losses() with
-            {
-                Missing = static () =>
-                    NoDpdk() ?? BenchWire.Missing() ?? (OnPath("nft") ? null : "nft is not installed"),
-            },
-            Fairness() with
-            {
-                Missing = NoDpdk,
-            },
-        ];
+        [.. OverDpdk(Vhost, NoDpdk), .. OverDpdk(Packet, static () => NoDpdk() ?? BenchWire.Missing())];
 
     private static IEnumerable<BenchStep> OverDpdk(string way, Func<string?> missing)
     {
@@ -109,7 +97,7 @@ internal static class DpdkSteps
         return program with { Polling = server };
     }
 
-    public static BenchProgram BareLoop(BenchContext context, BenchLayout layout, string way, int depth, int rounds)
+    private static BenchProgram BareLoop(BenchContext context, BenchLayout layout, string way, int depth, int rounds)
     {
         string kind = "bare." + way,
             directory = context.NewDirectory();
@@ -205,72 +193,6 @@ internal static class DpdkSteps
                 .ToDictionary(one => prefix + one.Key, one => one.Value);
         }) { Of = name => name == whole ? $"fault.read.{way}" : whole };
     }
-
-    private const int LossRounds = 50_000;
-
-    /// <summary>Frames lost on their way, in each direction by so many in a thousand.</summary>
-    private static BenchStep Losses()
-    {
-        int[] shares = [0, 1, 10, 50];
-        string[] names =
-        [
-            .. shares.Select(share => $"loss.fault.{share}"),
-            .. shares.Select(share => $"loss.rtt.32.{share}"),
-        ];
-        return new BenchStep(names, SplitOnly, 1, (context, layout) =>
-        {
-            var samples = new Dictionary<string, Sample>();
-            foreach (int share in shares)
-            {
-                context.WireOf(ServerOf(Lossy)).Lose(share);
-                samples[$"loss.fault.{share}"] = RunFault(context, layout, "read", Lossy, 1, Handler, LossRounds);
-                samples[$"loss.rtt.32.{share}"] = RunRoundTrip(context, layout, Lossy, 32, LossRounds);
-            }
-            context.WireOf(ServerOf(Lossy)).Lose(0);
-            return samples;
-        }) { Of = Lossless, RatioOfRates = true };
-
-        static string? Lossless(string name) =>
-            name.EndsWith(".0", StringComparison.Ordinal) ? null : name[..(name.LastIndexOf('.') + 1)] + "0";
-    }
-
-    /// <summary>
-    /// Eight programs on one CPU, each on a port of its own of one silo on the other: the slowest and the fastest of
-    /// them.
-    /// </summary>
-    private static BenchStep Fairness() => new(["fair.slowest", "fair.fastest"], SplitOnly, 1, (context, layout) =>
-        {
-            BenchServer silo = context.Server("silo.eight.vhost", layout);
-            string command =
-                $"'{context.Program("fault")}' --pattern read --mib 32 --ops "
-                + $"{Text(context.Quick ? 10_000 : 40_000)} --threads 1 --cpu "
-                + $"{layout.ProgramCpu()} --peers {silo.ProcessId}";
-            string all =
-                string.Concat(
-                    Enumerable.Range(0, BenchDevices.Ports).Select(i => $"RUM_DPDK='{silo.DpdkOf(i)}' {command} & ")
-                ) + "wait";
-            Sample[] each =
-            [
-                .. context
-                    .RunProgram(
-                        "/bin/sh",
-                        ["-c", all],
-                        ("RUM_MACHINES", silo.MachinesFile),
-                        ("RUM_TRANSPORT", "dpdk"),
-                        ("RUM_CACHE", "4M")
-                    )
-                    .Select(BenchContext.ToSample)
-                    .OrderBy(sample => sample.OpsPerSecond),
-            ];
-            if (each.Length != BenchDevices.Ports)
-                throw new BenchException($"{each.Length} of {BenchDevices.Ports} programs finished");
-            // To each of them the others are foreign.
-            return new Dictionary<string, Sample>
-            {
-                ["fair.slowest"] = each[0] with { ForeignPct = 0 },
-                ["fair.fastest"] = each[^1] with { ForeignPct = 0 },
-            };
-        }) { Of = name => name == "fair.fastest" ? "fair.slowest" : null, RatioOfRates = true };
 
     public static string? NoDpdk()
     {

@@ -3,37 +3,12 @@ using static Rum.Bench.StepTools;
 
 namespace Rum.Bench;
 
-/// <summary>
-/// What a program sees of a cluster in which something happens: a silo that is killed, and the decree that moves a dead
-/// silo's shards.
-/// </summary>
+/// <summary>How long a program waits when a silo is killed.</summary>
 internal static class FailureSteps
 {
     private static readonly string[] StallNames = ["cluster.stall.read", "cluster.stall.write"];
 
-    public static IEnumerable<BenchStep> All() =>
-        [
-            new(["cluster.failover"], FreeOnly, 1, static (_, _) => RunFailover()),
-            new(StallNames, FreeOnly, 1, RunStalls),
-        ];
-
-    private static Dictionary<string, Sample> RunFailover()
-    {
-        const int Silos = 5,
-            Rounds = 10;
-        const long Bytes = 40L << 30;
-        using BenchCluster silos = BenchCluster.Start(Silos, "udp", null, council: true, memory: "20G");
-        using var events = new ClusterEvents(silos);
-        events.AllocateAsync(Bytes).GetAwaiter().GetResult();
-        // Each holds two fifths of the extents.
-        return new()
-        {
-            ["cluster.failover"] = events
-                .DieAsync(Rounds, (int)(Bytes / Core.Layout.ExtentSize / Silos))
-                .GetAwaiter()
-                .GetResult(),
-        };
-    }
+    public static BenchStep Step() => new(StallNames, FreeOnly, 1, RunStalls);
 
     // The silos that don't lead the council, by turns. The time is the longest of a run: the median and the longest of
     // all runs.

@@ -18,26 +18,12 @@ internal static class KeySteps
 
     public static IEnumerable<BenchStep> SealingOverDpdk(string way) =>
         [
-            // Opening a page delivers it; in a plain round trip nobody so much as reads it, unless told to.
-            SealedRoundTrips($"pingpong.*.{way}", way, "--deliver"),
-            // Virtual ports send a plain page from its place. A card gets a copy of it, as of a sealed one.
-            .. way == Vhost
-                ? [SealedRoundTrips($"pingpong.*.{CopyingVhost}", CopyingVhost, "--deliver")]
-                : (BenchStep[])[],
-            SealedRoundTrips($"rtt.*.{way}", way),
             SealedFaults($"fault.read.*.{way}", "read", way, SplitOnly),
             SealedFaults($"scan.*.{way}", "scan", way, SplitOnly) with
             {
                 RatioOfRates = true,
             },
         ];
-
-    private static BenchStep SealedRoundTrips(string name, string way, params string[] more) =>
-        BesidePlain(name, way, SplitOnly, (context, layout, silo) =>
-        {
-            BenchProgram program = RoundTripProgram(context, layout, way, 1, way == Packet ? 25_000 : 100_000, silo);
-            return program with { Command = [.. program.Command, .. more] };
-        });
 
     private static BenchStep SealedFaults(string name, string pattern, string transport, BenchLayout[] layouts) =>
         BesidePlain(name, transport, layouts, (context, layout, silo) =>

@@ -25,20 +25,10 @@ internal static class NetworkSteps
             AgainstShm("writeback", "store", 50_000),
             AgainstShm("blend", "blend", 25_000),
             Redis("1500"),
-            Redis("9000"),
             .. ProgramSteps.OverLinks(["1500", "9000"]),
             .. CongestionSteps.All(),
         ];
-        return
-        [
-            .. steps.Select(static step => step with { Missing = () => Missing() ?? step.Missing() }),
-            Single("net.dpdk.9000", static (context, layout) =>
-                BenchContext.ToSample(context.Run(DpdkSteps.BareLoop(context, layout, Packet, 1, 25_000))[^1])
-            ) with
-            {
-                Missing = static () => DpdkSteps.NoDpdk() ?? Missing(),
-            },
-        ];
+        return steps.Select(static step => step with { Missing = () => Missing() ?? step.Missing() });
     }
 
     /// <summary>The silo with keys at the far end of a link, or beside the program for <see cref="Shm"/>.</summary>

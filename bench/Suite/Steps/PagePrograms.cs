@@ -11,14 +11,9 @@ internal static class PagePrograms
 
     public const string Vhost = "vhost";
 
-    /// <summary>The same with both ends told to copy what they send, as they must for a card.</summary>
-    public const string CopyingVhost = "copy.vhost";
-
     public const string Packet = "packet";
 
     public const string Veth = "veth";
-
-    public const string Lossy = "lossy.packet";
 
     // Half a second of faults and more, on a slow machine a few.
     public const int Touches = 40_000;
@@ -161,14 +156,14 @@ internal static class PagePrograms
     public static string ServerOf(string transport) =>
         transport switch
         {
-            Vhost or CopyingVhost or Packet or Veth or Lossy => "silo." + transport,
+            Vhost or Packet or Veth => "silo." + transport,
             _ => "silo",
         };
 
     private static string TransportOf(string transport) =>
         transport switch
         {
-            Vhost or CopyingVhost or Packet or Lossy => "dpdk",
+            Vhost or Packet => "dpdk",
             Veth => "udp",
             _ => transport,
         };

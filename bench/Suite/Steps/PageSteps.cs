@@ -26,7 +26,6 @@ internal static class PageSteps
                 SplitOnly,
                 "floor.pager.write"
             );
-            yield return Fault([$"fault.mixed.{transport}"], "mixed", transport, Everywhere, [], "floor.pager.mixed");
         }
         foreach (string transport in Transports)
         {
@@ -53,7 +52,7 @@ internal static class PageSteps
         }
         foreach (string transport in Transports)
         {
-            foreach (string pattern in new[] { "read", "write", "mixed" })
+            foreach (string pattern in new[] { "read", "write" })
             {
                 foreach (int threads in new[] { 2, 4 })
                     yield return Fault(
@@ -118,7 +117,6 @@ internal static class PageSteps
             Fault(["floor.pager"], "read", "floor", OneOnly, OneOnly, null),
             Fault(["floor.pager.write"], "write", "floor", OneOnly, OneOnly, null),
             Fault(["floor.pager.inline"], "read", "floor", OneOnly, OneOnly, "floor.pager", fault: Inline),
-            Fault(["floor.pager.mixed"], "mixed", "floor", OneOnly, [], null),
             Fault(["floor.scan"], "scan", "floor", OneOnly, OneOnly, "memcpy", rates: true),
         ];
 

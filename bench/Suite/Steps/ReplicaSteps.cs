@@ -11,34 +11,7 @@ internal static class ReplicaSteps
 {
     private const int CopiesMax = 3;
 
-    public static IEnumerable<BenchStep> All() => [.. Transports.Select(BareCopies), .. Transports.Select(Copies)];
-
-    // What as many processes that take turns on the silos' CPU cost without anything of RUM.
-    private static BenchStep BareCopies(string transport) =>
-        new(
-            [.. Enumerable.Range(1, CopiesMax).Select(copies => $"floor.copies.{transport}.{copies}")],
-            SplitOnly,
-            1,
-            (context, layout) =>
-                ByName(
-                    context.RunProgram(
-                        context.Program("copies"),
-                        [
-                            "--over",
-                            transport,
-                            "--cpu",
-                            Text(layout.ProgramCpu() ?? -1),
-                            "--server-cpu",
-                            Text(layout.ServerCpu() ?? -1),
-                            "--ops",
-                            "50000",
-                        ]
-                    )
-                )
-        )
-        {
-            Of = OneCopy,
-        };
+    public static IEnumerable<BenchStep> All() => Transports.Select(Copies);
 
     private static BenchStep Copies(string transport) =>
         new(

@@ -9,11 +9,11 @@ public sealed class BenchNamesTests
     [InlineData("floor", "floor.pager.write", true)]
     [InlineData("fault.read", "fault.read.udp", true)]
     [InlineData("fault.read", "fault.readahead", false)]
-    [InlineData("fault.*.udp", "fault.mixed.udp", true)]
-    [InlineData("fault.*.udp", "fault.mixed.shm", false)]
+    [InlineData("fault.*.udp", "fault.write.udp", true)]
+    [InlineData("fault.*.udp", "fault.write.shm", false)]
     [InlineData("rtt.shm", "rtt.shm.32", true)]
     [InlineData("mem", "memcpy", false)]
-    [InlineData("curve.zipf.heavy.12.5", "curve.zipf.heavy.12.5", true)]
+    [InlineData("net.scan.1500", "net.scan.1500", true)]
     [InlineData("a.b", "a,b", false)]
     public void ANameIsItselfItsBeginningOrAPattern(string asked, string name, bool expected) =>
         Assert.Equal(expected, new BenchNames([asked]).Match(name));
@@ -114,7 +114,6 @@ public sealed class BenchNamesTests
     [InlineData("rtt.udp")]
     [InlineData("fault.read.shm")]
     [InlineData("fault.write.udp")]
-    [InlineData("fault.mixed.shm")]
     [InlineData("scan.shm")]
     [InlineData("evict.write.shm")]
     [InlineData("memcpy")]
@@ -125,7 +124,6 @@ public sealed class BenchNamesTests
     [InlineData("peer.redis.get")]
     [InlineData("peer.memcached.get")]
     [InlineData("peer.zram.read")]
-    [InlineData("curve.zipf.light.12.5")]
     public void NamesThatAreReadElsewhereStay(string name) =>
         Assert.Contains(BenchCatalog.Steps, step => step.Names.Contains(name));
 }

@@ -11,7 +11,7 @@ public sealed class BenchProcessTests
 
     private static RumProcess Start(params string[] arguments)
     {
-        Needs.Installed(File.Exists(Path.Combine(Built, "bin", "bench", "curve")), "out/bin/bench (run make)");
+        Needs.Installed(File.Exists(Path.Combine(Built, "bin", "bench", "fault")), "out/bin/bench (run make)");
         return RumProcess.StartBench(["--out", Built, .. arguments]);
     }
 

@@ -50,38 +50,10 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public void ASlowDownCurveIsTheInverseOfTheRatio()
-    {
-        string? svg = ChartSet.SlowDown(
-            [
-                FigureTests.Of("curve.zipf.heavy.100", ratio: 1),
-                FigureTests.Of("curve.zipf.heavy.50", ratio: 0.5),
-                FigureTests.Of("curve.zipf.heavy.12.5", ratio: 0.1),
-            ],
-            "heavy",
-            "x"
-        );
-        XElement curve = Assert.Single(Elements(svg, "polyline", "curve"));
-        double[] heights =
-        [
-            .. ((string)curve.Attribute("points")!)
-                .Split(' ')
-                .Select(point => double.Parse(point.Split(',')[1], CultureInfo.InvariantCulture)),
-        ];
-        Assert.Equal(3, heights.Length);
-        Assert.True(heights[0] > heights[1] && heights[1] > heights[2], "slower is higher");
-        Assert.Contains("zipf, 10x at 12.5%", svg);
-        foreach ((string system, _, _) in PublishedFigures.Systems)
-            Assert.Contains(system + " (published)", svg);
-    }
-
-    [Fact]
     public void NothingMeasuredDrawsNothing()
     {
         Assert.Null(ChartSet.Latency([]));
         Assert.Null(ChartSet.Throughput([FigureTests.Of("heap.64")]));
-        Assert.Null(ChartSet.ThreadCurves([FigureTests.Of("fault.read.shm")]));
-        Assert.Null(ChartSet.SlowDown([FigureTests.Of("memcpy")], "light", ""));
     }
 
     [Fact]
@@ -96,7 +68,7 @@ public sealed class ChartTests
         ];
         IReadOnlyList<string> written = ChartSet.Write(directory.Path, figures);
         Assert.Equal(
-            ["figures.jsonl", "latency.svg", "threads.svg", "throughput.svg"],
+            ["figures.jsonl", "latency.svg", "throughput.svg"],
             written.Select(path => Path.GetFileName(path)!).Order()
         );
         Assert.Equal(figures, File.ReadLines(written[0]).Select(FigureReport.Parse));

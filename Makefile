@@ -89,7 +89,7 @@ test-disk: all ## Test rum disk with the kernel's client, and rum swap, in a QEM
 	$(if $(ONLY_LIST),@:,@eng/install.sh disk && tests/Disk/run.sh)
 
 test-s3-peer: dotnet ## Compare the statuses and error codes of rum-s3 with those of Ceph's radosgw
-	$(if $(ONLY_LIST),@:,@eng/install.sh s3-peer && tests/S3/Scripts/peer.sh)
+	$(if $(ONLY_LIST),@:,@eng/install.sh s3-peer && tests/apps/S3/Scripts/peer.sh)
 
 test-queues: dotnet ## Run RQ, Bull, Celery and Sidekiq on rum-kvs, and kill their workers; QUEUES="rq bull"
 	$(if $(ONLY_LIST),@:,@eng/install.sh queues && tests/Queues/run.sh $(QUEUES))
@@ -204,10 +204,10 @@ soak: ## Run all tests in their long forms, and upgrades from all releases (seve
 	@eng/test.sh soak
 
 test-orleans: dotnet ## Run only the tests of the Orleans plane
-	$(if $(ONLY_LIST),@:,@eng/install.sh tests && dotnet run --project tests/Orleans -c $(CONFIGURATION) --no-build)
+	$(if $(ONLY_LIST),@:,@eng/install.sh tests && dotnet run --project tests/Rum.Grains/Orleans -c $(CONFIGURATION) --no-build)
 
 dpdk-soak: all ## Run stress, packet loss and kills over DPDK's virtual devices; KILLS=100
-	@RUM_DPDK_KILLS=$(or $(KILLS),100) dotnet run --project tests/Dpdk -c $(CONFIGURATION) --no-build
+	@RUM_DPDK_KILLS=$(or $(KILLS),100) dotnet run --project tests/Rum.FastPath/Dpdk -c $(CONFIGURATION) --no-build
 
 sim: ## Run the deterministic simulator; SEEDS=1000, or SEED=n to replay one
 	@eng/sim.sh "$(SEEDS)" "$(SEED)"

@@ -41,9 +41,9 @@ LC_ALL=C record sort "$RUM" run --require -- sort --parallel=1 -S 256M "$directo
 record lua.trees out/bin/rum-lua -e "SCALE = $scale" bench/workloads/trees.lua
 record lua.strings out/bin/rum-lua -e "SCALE = $scale" bench/workloads/strings.lua
 record redis.zipf redis
-record gcc "$RUM" run --mmap -- sh tests/Native/scripts/gcc.sh 60
-record python3 "$RUM" run --mmap -- sh tests/Native/scripts/python3.sh 8000
-record xz "$RUM" run --at-least 64K -- sh tests/Native/scripts/xz.sh 100000
+record gcc "$RUM" run --mmap -- sh tests/Rum.Client/Native/scripts/gcc.sh 60
+record python3 "$RUM" run --mmap -- sh tests/Rum.Client/Native/scripts/python3.sh 8000
+record xz "$RUM" run --at-least 64K -- sh tests/Rum.Client/Native/scripts/xz.sh 100000
 record dotnet out/bin/hash_table 60000
 
 dotnet run --project bench/Cache -c "${CONFIGURATION:-Release}" --no-build -- $traces/*

@@ -1,7 +1,7 @@
 #!/bin/bash
 # make coverage: the lines of C# that make test runs, in the tests' processes and in the silos and servers that they
 # start. librum.so is native code, so the pager counts only where the unit tests and the simulator run it.
-# MODULES="Unit Simulation" selects folders of tests/.
+# MODULES="Unit Simulation" selects projects in tests/.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . eng/steps.sh

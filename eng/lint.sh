@@ -8,9 +8,9 @@ ESLINT=10.17.0 ESLINT_RULES=10.0.1
 
 files=("$@")
 if [ $# -eq 0 ]; then
-    # What a release left in tests/Cluster/Released is never edited.
+    # What a release left in tests/Rum.Silo/Cluster/Released is never edited.
     mapfile -t files < <(
-        find . \( -name .git -o -name artifacts -o -path ./out -o -path './tests/Cluster/Released/*/*' \) -prune -o \
+        find . \( -name .git -o -name artifacts -o -path ./out -o -path './tests/Rum.Silo/Cluster/Released/*/*' \) -prune -o \
             -type f -regextype posix-extended -regex '.*\.(sh|c|cpp|py|js|mjs)' -printf '%P\n' |
             grep -vxFf eng/lint-exempt.txt | sort
     )

@@ -2,7 +2,7 @@
 # usage: eng/test.sh short|long|soak
 # Builds and runs the tests that tests/short.txt lists, all others, or both in their long forms. The last line is
 # "RESULT: N passed, N failed, N skipped"; the exit code is 0 only when something ran and nothing failed.
-# MODULES="Kvs S3" selects folders of tests/. LIST=yes prints the tests of the existing build instead,
+# MODULES="Kvs S3" selects projects in tests/. LIST=yes prints the tests of the existing build instead,
 # and BUILD=no runs them without building.
 set -uo pipefail
 cd "$(dirname "$0")/.."
@@ -19,7 +19,7 @@ esac
 # Those that run one test at a time begin, beside Cluster, which uses the CPU time that they leave. The short ones that
 # keep all processors busy come last, and after them any that is not listed here.
 order=(Cluster Orleans Client Web Native Dpdk Kvs S3 Simulation Unit Transport Stress)
-modules=$({ printf '%s\n' "${order[@]}"; ls tests/*/Rum.*.Tests.csproj | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
+modules=$({ printf '%s\n' "${order[@]}"; find tests -name "Rum.*.Tests.csproj" | sed 's|.*/Rum\.\(.*\)\.Tests\.csproj|\1|'; } | awk '!seen[$0]++')
 for module in ${MODULES:-}; do
     grep -qxF -e "$module" <<< "$modules" && continue
     echo "MODULES: there is no module $module. Choose from: ${modules//$'\n'/ }" >&2
@@ -109,7 +109,7 @@ if [ "${INSTALL:-yes}" = no ]; then exec eng/install.sh $packages; fi
 logged Packages eng/install.sh $packages || { fail "packages"; finish; }
 
 # Built beside the solution and the first tests, which leave CPU time unused. The upgrade tests wait for it.
-newest=$(sed -n 's/.* Newest = "\(.*\)";/\1/p' tests/Cluster/Released/ReleaseBuilds.cs) release=
+newest=$(sed -n 's/.* Newest = "\(.*\)";/\1/p' tests/Rum.Silo/Cluster/Released/ReleaseBuilds.cs) release=
 if [[ $tier != short && $modules == *Cluster* ]] && git cat-file -e "$newest" 2> /dev/null; then
     logged Release eng/build-release.sh "$newest" &
     release=$!
@@ -180,7 +180,7 @@ for module in $modules; do
     # On SIGTERM, dotnet test exits with 0 and prints no summary.
     summaries=$(grep -c '^Test run summary: ' "artifacts/test/$module.log")
     if [[ "$code " =~ ^([02] ){$parts}$ && $summaries == "$parts" ]]; then continue; fi
-    fail "tests/$module did not finish: dotnet test exited with code ${code:-unknown}"
+    fail "$module did not finish: dotnet test exited with code ${code:-unknown}"
     # Nobody names the tests that were running then.
     grep -E '^(passed|failed) ' "artifacts/test/$module.log" | tail -3 | cut -c1-180 | sed 's/^/  before that: /' >> "$failures"
 done

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Looks through the manifests in k8s/ with kubernetes-models, which finds values that tests/Cluster doesn't, first with mistakes that it must find; then has helm make the same of the chart.
+# Looks through the manifests in k8s/ with kubernetes-models, which finds values that tests/Rum.Silo/Cluster doesn't, first with mistakes that it must find; then has helm make the same of the chart.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 place=$(mktemp -d)

@@ -4,7 +4,7 @@ namespace Rum.FastPath.Drivers;
 
 /// <summary>
 /// The transport seam: unreliable, batched, owned by one thread. Set-up (binding, connecting) is each driver's own;
-/// this is the data path. No member allocates. All drivers pass one conformance suite (tests/Transport).
+/// this is the data path. No member allocates. All drivers pass one conformance suite (tests/Rum.FastPath/Transport).
 /// </summary>
 internal interface IDriver : IDisposable
 {

@@ -22,8 +22,8 @@ fi
 
 place=$(mktemp -d) silo=''
 trap '{ kill -9 $silo || true; wait; } 2> /dev/null; rm -rf "$place"' EXIT
-gcc -O2 -Wall -Wextra -Werror -o "$place/churn" tests/Cluster/Programs/churn.c
-gcc -O2 -D_GNU_SOURCE -o "$place/mappings" tests/Native/programs/mappings.c -lpthread
+gcc -O2 -Wall -Wextra -Werror -o "$place/churn" tests/Rum.Silo/Cluster/Programs/churn.c
+gcc -O2 -D_GNU_SOURCE -o "$place/mappings" tests/Rum.Client/Native/programs/mappings.c -lpthread
 
 ip link set lo up
 ip tuntap add dev tap0 mode tap

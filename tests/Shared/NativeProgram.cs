@@ -25,10 +25,10 @@ internal sealed class NativeProgram : TestProcess
         return program;
     }
 
-    /// <summary>Puts a program of tests/Cluster/Programs into a directory. Each is compiled once in a run.</summary>
+    /// <summary>Puts a C program of the cluster tests into a directory. Each is compiled once in a run.</summary>
     public static string CompileOwn(string name, TemporaryDirectory directory)
     {
-        string source = Path.Combine(Repository.Root, "tests", "Cluster", "Programs", name + ".c");
+        string source = Path.Combine(Repository.Root, "tests/Rum.Silo/Cluster/Programs", name + ".c");
         string compiled = BuiltFiles.Once($"cluster-{name}", program => CompileTo(program, source));
         // Not File.Copy: a child that another test forks meanwhile would keep the file open, and exec would fail.
         RunTool("cp", "--force", compiled, directory.File(name));

@@ -54,7 +54,7 @@ use() {
     # shellcheck disable=SC2016
     sed -n '/^```c$/,/^```$/{/^```/!p}' README.md > "$place/readme.c"
     old_gcc -o "$root/tmp/readme" "$place/readme.c" -L"$root$1/lib" -Wl,-rpath,"$1/lib" -lrum -lm
-    old_gcc -o "$root/tmp/mappings" tests/Native/programs/mappings.c
+    old_gcc -o "$root/tmp/mappings" tests/Rum.Client/Native/programs/mappings.c
     cp tests/Systems/use.sh "$root/tmp/"
     inside bash /tmp/use.sh "$@"
 }

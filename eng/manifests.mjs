@@ -1,10 +1,9 @@
 // Looks through manifests of Kubernetes on stdin for values that the API refuses and for names that are missing, and says each; with "list" it prints them instead, one a line, sorted.
-// NODE_PATH says where kubernetes-models and yaml are.
-import { createRequire } from "node:module";
+// It runs beside the packages kubernetes-models and yaml.
 import { readFileSync } from "node:fs";
+import { parseAllDocuments } from "yaml";
 
-const require = createRequire(process.env.NODE_PATH + "/");
-const documents = require("yaml").parseAllDocuments(readFileSync(0, "utf8")).map((document) => document.toJS()).filter(Boolean);
+const documents = parseAllDocuments(readFileSync(0, "utf8")).map((document) => document.toJS()).filter(Boolean);
 const sortKeys = (_, value) =>
   value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
 if (process.argv[2] === "list") {
@@ -13,7 +12,7 @@ if (process.argv[2] === "list") {
 }
 for (const { apiVersion, kind, ...rest } of documents) {
   try {
-    new (require(`kubernetes-models/${apiVersion}`)[kind])(rest).validate();
+    new (await import(`kubernetes-models/${apiVersion}`))[kind](rest).validate();
   } catch (error) {
     console.log(`${kind} ${rest.metadata?.name}: ${error.message}`);
     process.exitCode = 1;

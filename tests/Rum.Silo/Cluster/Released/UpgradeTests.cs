@@ -1,4 +1,8 @@
 using System.Text.Json;
+using Rum.Core.Council;
+using Rum.Core.Council.Codec;
+using Rum.FastPath.Client;
+using Rum.FastPath.Drivers.Udp;
 using Rum.Silo.Reporting;
 
 namespace Rum.Cluster.Tests.Released;
@@ -116,6 +120,22 @@ public sealed class UpgradeTests
             foreach (TestProcess? silo in _silos)
                 silo?.Dispose();
         }
+    }
+
+    [Fact]
+    [Trait("plane", "static")]
+    public async Task A_request_that_only_earlier_programs_send_is_refused()
+    {
+        byte[] statusOfRelease3 = [28];
+        using var cluster = new TestCluster(1);
+        await cluster.StartAllAsync();
+        using var client = new ControlClient(
+            UdpDriver.Toward([cluster.Address(0)]),
+            [UdpPeer.From(cluster.Address(0))]
+        );
+        ControlReply reply = client.Call(default, statusOfRelease3, Eventually.Patience);
+        Assert.True(AnswerCodec.TryDecode(reply.Payload, out CouncilAnswer? answer));
+        Assert.Contains("\"Upgrading from an earlier release\" in CHANGELOG.md", answer.Message);
     }
 
     private static async Task<int> RunAsync(string program, Dictionary<string, string> environment, string key)

@@ -85,4 +85,5 @@ for form in plain trimmed aot; do
 done
 "$root/eng/try-map-packages.sh"
 "$root/eng/try-hosting-packages.sh"
+"$root/eng/try-manual-packages.sh"
 echo "Packed and tried: $(cd "$root/out/packages" && echo *.nupkg)"

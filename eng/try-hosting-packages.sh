@@ -21,6 +21,8 @@ dotnet test user_tests -nologo > tests.log 2>&1 || true
 grep 'Failed: *0, Passed: *2,' tests.log || { cat tests.log >&2; exit 1; }
 
 cp -r "$root/apps/samples/vector_search" .
+# With the manual's line for publishing.
+sed -i "/AddRum/c $(grep IsPublishMode "$root/docs/using/testing.md")" vector_search/AppHost/Program.cs
 # Also record the link that Aspire's dashboard shows.
 sed -i '/AddRum/a memory.WithUrls(all => File.AppendAllLines("'"$PWD"'/links", all.Urls.Select(it => it.Url)));' \
     vector_search/AppHost/Program.cs

@@ -13,6 +13,16 @@ public sealed class LuaTests(NativePrograms programs)
         Assert.Equal("3000001\tfirst\tlast\n6 refused\n", Run("lua-segments"));
 
     [Fact]
+    public async Task The_script_of_the_manual_works()
+    {
+        string page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "using/programs.md"));
+        using ApplicationProcess script = Start(
+            page.Split("```lua\n")[1].Split("```")[0].Replace("1 << 30", "1 << 20")
+        );
+        Assert.Equal((0, "1048576\thello"), (await script.ExitAsync(), script.Output));
+    }
+
+    [Fact]
     public void Settings_stand_above_the_variables_of_the_library() =>
         Assert.Equal("remote\nremote\nremote\n2 1\n2 1\n1 1\n", Run("lua-settings"));
 

@@ -171,5 +171,21 @@ public sealed class PublishTests : IDisposable
             await CSharpProgram.CompileAsync(SampleSilo.Block(Page, "csharp"), _directory)
         );
         await silo.SaysAsync("9.50 12.00", NativeProgram.Compile(_directory.File("page.c"), _directory));
+
+        File.WriteAllText(
+            _directory.File("watch.c"),
+            $$"""
+            #include <rum.h>
+            #include <stdio.h>
+            #define reload() { puts("reloading"); return rum_end(); }
+            int main(void)
+            {
+                if (rum_init(NULL) != 0) return 1;
+                {{SampleSilo.Block("docs/reference/names.md", "c")}}
+                return 1;
+            }
+            """
+        );
+        await silo.SaysAsync("reloading", NativeProgram.Compile(_directory.File("watch.c"), _directory));
     }
 }

@@ -7,9 +7,6 @@ namespace Rum.Bench.Charts;
 /// <summary>A drawing in SVG that is readable on light and dark; series have the colours s0 to s5.</summary>
 internal sealed class SvgPaper
 {
-    /// <summary>Colours of series.</summary>
-    public const int SeriesMax = 6;
-
     private const string Style = """
         <style>
           .paper { fill: #ffffff } .ink { fill: #1b1f24 } .soft { fill: #57606a } .faint { stroke: #d8dee4 }
@@ -46,10 +43,8 @@ internal sealed class SvgPaper
         );
 
     /// <summary>A straight line.</summary>
-    public void Line(double x1, double y1, double x2, double y2, string css, string dashes = "") =>
-        Add(
-            $"""<line class="{css}" x1="{x1:0.0}" y1="{y1:0.0}" x2="{x2:0.0}" y2="{y2:0.0}" stroke-dasharray="{dashes}"/>"""
-        );
+    public void Line(double x1, double y1, double x2, double y2, string css) =>
+        Add($"""<line class="{css}" x1="{x1:0.0}" y1="{y1:0.0}" x2="{x2:0.0}" y2="{y2:0.0}"/>""");
 
     /// <summary>Words at a place.</summary>
     public void Text(

@@ -14,7 +14,8 @@ internal static class Eventually
         PauseMax = TimeSpan.FromMilliseconds(500);
 
     // Looks take the processor from what they wait for: who has waited long may notice a little later.
-    private const int PartOfTheWait = 16;
+    private const int PartOfTheWait = 16,
+        PausePerLook = 4;
 
     public static async Task Async(Func<bool> condition, string what, Func<string>? state = null) =>
         await Async(() => Task.FromResult(condition()), what, state);
@@ -37,9 +38,8 @@ internal static class Eventually
             );
             TimeSpan look = waited.Elapsed - begun,
                 part = waited.Elapsed / PartOfTheWait;
-            await Task.Delay(
-                TimeSpan.FromTicks(Math.Max(look.Ticks, Math.Clamp(part.Ticks, Pause.Ticks, PauseMax.Ticks)))
-            );
+            long pause = Math.Clamp(Math.Max(part.Ticks, PausePerLook * look.Ticks), Pause.Ticks, PauseMax.Ticks);
+            await Task.Delay(TimeSpan.FromTicks(Math.Max(look.Ticks, pause)));
         }
     }
 }

@@ -13,7 +13,7 @@ public sealed partial class FileProcessTests
 
     [Theory]
     [InlineData("auto")]
-    [InlineData("udp")]
+    [SoakData("udp")]
     public async Task What_was_acknowledged_outlives_a_killed_writer_and_the_next_one_goes_on(string transport)
     {
         using var cluster = new TestCluster(2) { Transport = "auto" };
@@ -62,7 +62,7 @@ public sealed partial class FileProcessTests
     }
 
     [Theory]
-    [InlineData("auto")]
+    [SoakData("auto")]
     [InlineData("udp")]
     [Trait("kind", "long")]
     public async Task A_writer_that_was_away_for_longer_than_its_lease_is_told_and_writes_nothing_any_more(

@@ -55,8 +55,8 @@ public class ProcessTests(Silo silo)
 
     [Theory]
     [InlineData("0", "handler")]
-    [InlineData("1", "handler")]
-    [InlineData("0", "inline")]
+    [SoakData("1", "handler")]
+    [SoakData("0", "inline")]
     [InlineData("1", "inline")]
     public Task No_update_is_lost_under_a_storm_of_collections(string serverGc, string fault) =>
         PassesAsync(

@@ -181,10 +181,10 @@ public sealed class ClusterTests(NativePrograms programs, SharedSilos shared) : 
 
     // Over each way that pages take.
     [Theory]
-    [InlineData("shm", "move", "handler")]
+    [SoakData("shm", "move", "handler")]
     [InlineData("udp", "move", "handler")]
     [InlineData("shm", "copy", "handler")]
-    [InlineData("shm", "move", "inline")]
+    [SoakData("shm", "move", "inline")]
     [InlineData("udp", "move", "inline")]
     public async Task No_update_is_lost_over_real_silos(string transport, string pager, string fault)
     {

@@ -19,7 +19,7 @@ public sealed class JobCapacityTests(NativePrograms programs, JobSilo shared) : 
     [Theory]
     [Trait("kind", "long")]
     [InlineData("reads_a_gibibyte", "448M")]
-    [InlineData("has_sixteen_readers_of_a_gibibyte", "1280M")]
+    [SoakData("has_sixteen_readers_of_a_gibibyte", "1280M")]
     public Task A_job_of_a_gibibyte_finishes_with_768_MiB(string test, string remote) =>
         PassesAsync(test, 768, remote, secondsMax: 900);
 

@@ -13,7 +13,7 @@ public sealed class JobKindTests(NativePrograms programs)
     [Trait("kind", "long")]
     public void So_are_programs_that_are_linked_in_other_ways(string program) => PassesAll(program);
 
-    [Theory, InlineData("rows.go-static"), InlineData("rows.go-pie")]
+    [Theory, InlineData("rows.go-static"), SoakData("rows.go-pie")]
     [Trait("kind", "long")]
     public void A_Go_program_and_its_child_are_paged(string program) =>
         Assert.Equal((0, "ok rows\n"), Run([("RUM_CACHE", "32M")], [], program));

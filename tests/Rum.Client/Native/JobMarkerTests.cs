@@ -28,7 +28,7 @@ public sealed class JobMarkerTests(NativePrograms programs)
     }
 
     [Theory]
-    [InlineData("mappings.dynamic", true), InlineData("mappings.static", true)]
+    [InlineData("mappings.dynamic", true), SoakData("mappings.static", true)]
     [InlineData("mappings.direct", false), InlineData("mappings.static-direct", false)]
     [Trait("kind", "long")]
     public void Without_markers_a_program_is_paged_unless_its_own_code_changes_mappings(string program, bool isPaged)

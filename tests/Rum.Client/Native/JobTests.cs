@@ -16,10 +16,10 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
 
     [Theory]
     [InlineData(1, "auto", "mappings", 0), InlineData(2, "copy", "mappings", 0)]
-    [InlineData(1, "auto", "mappings.direct", 0), InlineData(2, "copy", "mappings.direct", 0)]
-    [InlineData(1, "auto", "mappings.static", 0), InlineData(2, "copy", "mappings.static", 0)]
-    [InlineData(1, "auto", "mappings.static-direct", 0), InlineData(2, "copy", "mappings.static-direct", 0)]
-    [InlineData(1, "auto", "mappings.direct", 4), InlineData(2, "copy", "mappings.static", 1)]
+    [InlineData(1, "auto", "mappings.direct", 0), SoakData(2, "copy", "mappings.direct", 0)]
+    [InlineData(1, "auto", "mappings.static", 0), SoakData(2, "copy", "mappings.static", 0)]
+    [InlineData(1, "auto", "mappings.static-direct", 0), SoakData(2, "copy", "mappings.static-direct", 0)]
+    [InlineData(1, "auto", "mappings.direct", 4), SoakData(2, "copy", "mappings.static", 1)]
     [Trait("kind", "long")]
     public void Mappings_threads_and_forks_give_the_same_results_as_without_RUM(
         int firstSeed,
@@ -41,7 +41,7 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
         }
     }
 
-    [Theory, InlineData("auto", 0), InlineData("copy", 0), InlineData("auto", 4), InlineData("copy", 1)]
+    [Theory, InlineData("auto", 0), SoakData("copy", 0), SoakData("auto", 4), InlineData("copy", 1)]
     [Trait("kind", "long")]
     public void Scans_read_the_right_values_while_the_mappings_ahead_of_them_change(string pager, int workers)
     {
@@ -60,7 +60,7 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
         Assert.Equal(workers, Figure(output, "workers"));
     }
 
-    [Theory, InlineData("auto"), InlineData("copy")]
+    [Theory, InlineData("auto"), SoakData("copy")]
     [Trait("kind", "long")]
     public void Direct_system_calls_do_not_race_with_eviction(string pager)
     {

@@ -105,8 +105,8 @@ public sealed class RuntimeTests(RuntimeWorkloads workloads) : IClassFixture<Run
     [InlineData("dotnet", LocalMib, "dotnet Records.dll 150 8 1000")]
     [InlineData("dotnet", LocalMib, "dotnet Records.dll 150 8 1000000")]
     [InlineData("java", LocalMib, "java Records 70 20 1000")]
-    [InlineData("java", 1800, "java -XX:+UseG1GC Records 300 10 1000")]
-    [InlineData("node", LocalMib, "node records.js 130 8 1000")]
+    [SoakData("java", 1800, "java -XX:+UseG1GC Records 300 10 1000")]
+    [SoakData("node", LocalMib, "node records.js 130 8 1000")]
     [InlineData("node", 300, "node records.js 40 16 1000")]
     [Trait("kind", "long")]
     public async Task Garbage_is_collected_before_it_would_be_paged(string runtime, int mib, string command) =>

@@ -9,10 +9,10 @@ public sealed class KeyTests
 
     [Theory]
     [InlineData("sealed vhost")]
-    [InlineData("sealed af_packet-1500")]
+    [SoakData("sealed af_packet-1500")]
     [InlineData("sealed af_packet-bridged")]
     [InlineData("sealed af_packet-threads")]
-    [InlineData("sealed af_xdp")]
+    [SoakData("sealed af_xdp")]
     [Trait("kind", "long")]
     public async Task No_update_is_lost(string name)
     {

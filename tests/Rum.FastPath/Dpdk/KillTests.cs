@@ -19,7 +19,7 @@ public sealed class KillTests
     private static int Kills(int usual) => Soak is null ? usual : int.Parse(Soak, CultureInfo.InvariantCulture);
 
     [Theory]
-    [InlineData("vhost")]
+    [SoakData("vhost")]
     [InlineData("sealed vhost")]
     [InlineData("af_packet-9000")]
     public async Task A_silo_survives_the_kill_of_its_client(string way)
@@ -48,7 +48,7 @@ public sealed class KillTests
     }
 
     [Theory]
-    [InlineData("vhost")]
+    [SoakData("vhost")]
     [InlineData("sealed vhost")]
     [InlineData("af_packet-9000")]
     [Trait("kind", "long")]

@@ -6,7 +6,7 @@ namespace Rum.Simulation.Client;
 
 public sealed class ClientSimulationTests
 {
-    private static readonly int Seeds = SeedCount.Or(64, 1000);
+    private static readonly int Seeds = SeedCount.Or(40, 1000);
     private static readonly int OnlySeed = SeedCount.Only;
 
     [Fact]

@@ -11,7 +11,7 @@ namespace Rum.Simulation.Cluster;
 public sealed class ClusterSimulationTests
 {
     // So many seeds show all that must happen. The short form of the main test goes on up to here until it has.
-    private const int ShortSeeds = 8,
+    private const int ShortSeeds = 4,
         EnoughSeeds = 20;
 
     private static readonly int Seeds = SeedCount.Or(ShortSeeds, 40);
@@ -39,7 +39,7 @@ public sealed class ClusterSimulationTests
     [Fact]
     [Trait("kind", "long")]
     public void Copies_rise_and_fall_under_writers_while_silos_fail() =>
-        RunAll(ClusterTrouble.Copies, SeedCount.Or(4, 40), "deaths", "changes to 3 copies", "changes to 1 copies");
+        RunAll(ClusterTrouble.Copies, SeedCount.Or(2, 40), "deaths", "changes to 3 copies", "changes to 1 copies");
 
     [Fact]
     [Trait("kind", "long")]
@@ -110,7 +110,7 @@ public sealed class ClusterSimulationTests
         Caught(new BrokenCluster { Seal = SealDefect.TakesReplays }, seeds: 10, ClusterTrouble.Keys, "is taken twice");
 
     [Theory]
-    [InlineData(ClusterTrouble.None)]
+    [SoakData(ClusterTrouble.None)]
     [InlineData(ClusterTrouble.Snapshots | ClusterTrouble.Clocks)]
     [Trait("kind", "long")]
     internal void A_seed_replays(ClusterTrouble trouble) => Assert.Equal(Hash(3, trouble), Hash(3, trouble));

@@ -34,7 +34,7 @@ public sealed class DurabilityTests(SharedSilo silo)
     }
 
     [Theory]
-    [InlineData("64M", "1G", "32M", "256M")]
+    [SoakData("64M", "1G", "32M", "256M")]
     [InlineData("1G", "32M", "256M")]
     [Trait("kind", "long")]
     public async Task All_is_there_with_more_memory_and_with_less(params string[] memories)

@@ -15,7 +15,7 @@ public sealed class KillTests(SharedSilo silo, ITestOutputHelper output)
         Soak.Runs || commit == "each" ? default : TimeSpan.FromMilliseconds(3);
 
     [Theory]
-    [InlineData("each"), InlineData("100ms")]
+    [InlineData("each"), SoakData("100ms")]
     [Trait("kind", "long")]
     public async Task A_killed_server_has_what_it_promised(string commit)
     {

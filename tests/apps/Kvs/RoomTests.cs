@@ -18,13 +18,12 @@ public sealed class RoomTests(ITestOutputHelper output)
 
     /// <summary>
     /// The command, the bytes of a value, and of how many keys one is written again: the others lie in the way of
-    /// whoever cleans the log. Hashes and large strings lie beside the log, not in it. The engine clears 4 MiB for each
-    /// one that it reads, so the short form has fewer and larger hashes.
+    /// whoever cleans the log. Hashes and large strings lie beside the log, not in it.
     /// </summary>
     public static TheoryData<string, int, int> Overwrites =>
         Soak.Runs
             ? [("SET", ValueBytes, 1), ("SET", ValueBytes, 4), ("HSET", ValueBytes, 2), ("SET", LargeBytes, 2)]
-            : [("SET", ValueBytes, 2), ("HSET", 16 * ValueBytes, 2)];
+            : [("SET", ValueBytes, 2)];
 
     [Fact]
     [Trait("kind", "long")]
@@ -82,7 +81,7 @@ public sealed class RoomTests(ITestOutputHelper output)
         Assert.Equal(usableMiB << 20, RoomWatch.Usable([.. freeMiB.Select(static it => (long)it << 20)], copies));
 
     [Theory]
-    [InlineData("32M")]
+    [SoakData("32M")]
     [InlineData("512M")]
     [Trait("kind", "long")]
     public async Task Neither_a_small_silo_nor_much_local_memory_stops_a_store_that_fits(string memory)
@@ -110,7 +109,7 @@ public sealed class RoomTests(ITestOutputHelper output)
         int share
     )
     {
-        long live = (Soak.Runs || command == "HSET" ? 256L : 128L) << 20,
+        long live = (long)Soak.Or(128, 256) << 20,
             most = 0;
         int keys = (int)(live / bytes);
         string[] field = command == "HSET" ? ["field"] : [];

@@ -20,7 +20,7 @@ public sealed class MapBufferTests
 
     [Theory]
     [InlineData(1)]
-    [InlineData(2)]
+    [SoakData(2)]
     [Trait("kind", "long")]
     public async Task Many_clients_of_large_values_stay_within_the_documented_memory(int silos)
     {

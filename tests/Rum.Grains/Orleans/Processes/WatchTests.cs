@@ -11,7 +11,7 @@ public sealed class WatchTests
 
     [Theory]
     [InlineData("orleans")]
-    [InlineData("static")]
+    [SoakData("static")]
     [Trait("kind", "long")]
     public async Task Programs_hear_of_each_change_of_their_own_tenants_name(string plane)
     {

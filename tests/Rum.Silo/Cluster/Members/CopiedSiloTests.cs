@@ -26,7 +26,7 @@ public sealed class CopiedSiloTests
     [Trait("kind", "long")]
     [InlineData(2, "s1", true)]
     [InlineData(3, "s2", false)]
-    [InlineData(3, "other", true)]
+    [SoakData(3, "other", true)]
     public Task A_copy_of_a_candidate_or_a_voter_is_refused(int silos, string name, bool restarts) =>
         CopyAndThenMoveAsync(silos, name, restarts);
 

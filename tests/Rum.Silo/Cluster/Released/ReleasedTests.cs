@@ -46,8 +46,8 @@ public sealed class ReleasedTests : IDisposable
 
     [Theory]
     [Trait("kind", "long")]
-    [InlineData("321941c7")]
-    [InlineData("a914b0a0")]
+    [SoakData("321941c7")]
+    [SoakData("a914b0a0")]
     [InlineData("f305667e")]
     public async Task A_new_cluster_imports_an_export_and_restores_the_middle_of_a_chain(string release)
     {

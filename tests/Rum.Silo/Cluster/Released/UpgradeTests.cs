@@ -20,7 +20,7 @@ public sealed class UpgradeTests
 
     [Theory]
     [InlineData("static", false)]
-    [InlineData("static", true)]
+    [SoakData("static", true)]
     [InlineData("orleans", true)]
     [Trait("kind", "long")]
     public async Task A_cluster_of_a_release_gets_this_version_and_keys(string plane, bool hadKeys)

@@ -38,11 +38,10 @@ public sealed class CloneTests
 
     [Theory]
     [InlineData("static")]
-    [InlineData("orleans")]
+    [SoakData("orleans")]
     [Trait("kind", "long")]
     public async Task Clones_survive_a_killed_silo_a_drain_and_in_soak_a_power_cut(string plane)
     {
-        Assert.SkipUnless(plane == "static" || Soak.Runs, "it starts Orleans six times: make soak");
         using var directory = new TemporaryDirectory();
         string program = NativeProgram.CompileOwn("clones", directory),
             root = directory.File("cluster.key"),

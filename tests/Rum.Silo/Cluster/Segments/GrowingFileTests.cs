@@ -13,8 +13,6 @@ public sealed class GrowingFileTests : IDisposable
     private TestCluster? _cluster;
     private string? _program;
 
-    public static MatrixTheoryData<string, int> Clusters { get; } = new(["512 512 512", "224 448 896"], [1, 2]);
-
     public void Dispose()
     {
         _cluster?.Dispose();
@@ -22,9 +20,9 @@ public sealed class GrowingFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("512 512 512", 1)]
+    [SoakData("512 512 512", 1)]
     [InlineData("512 512 512", 2)]
-    [InlineData("224 448 896", 1)]
+    [SoakData("224 448 896", 1)]
     public async Task It_is_written_and_read(string sizes, int copies)
     {
         await RunAsync("write", await StartAsync(sizes, copies));
@@ -54,7 +52,8 @@ public sealed class GrowingFileTests : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Clusters))]
+    [InlineData("224 448 896", 1)]
+    [SoakData("224 448 896", 2), SoakData("512 512 512", 1), SoakData("512 512 512", 2)]
     public async Task The_library_of_the_previous_release_finds_every_extent(string sizes, int copies)
     {
         _environment["LD_LIBRARY_PATH"] = await ReleaseBuilds.GetAsync(ReleaseBuilds.Newest);

@@ -14,11 +14,10 @@ public sealed class PublishChaosTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData("orleans")]
-    [InlineData("static")]
+    [SoakData("static")]
     [Trait("kind", "long")]
     public async Task Eight_readers_see_only_whole_versions_and_all_capacity_returns(string plane)
     {
-        Assert.SkipUnless(plane == "orleans" || Soak.Runs, "the other plane is in make soak");
         string[] snapshots = ["--snapshot-every", "5s", "--snapshot-keep", "2"];
         using var cluster = new TestCluster(Silos, ["--plane", plane, "--lease-grace", "0s", .. snapshots])
         {

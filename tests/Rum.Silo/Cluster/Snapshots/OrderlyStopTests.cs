@@ -28,8 +28,8 @@ public sealed class OrderlyStopTests : IDisposable
     /// <summary>The silos in one word of the order stop together.</summary>
     [Theory]
     [Trait("kind", "long")]
-    [InlineData(2, "0 1 2")]
-    [InlineData(1, "2 1 0")]
+    [SoakData(2, "0 1 2")]
+    [SoakData(1, "2 1 0")]
     [InlineData(2, "012")]
     [InlineData(1, "01 2")]
     public async Task A_shutdown_loses_no_flushed_write(int copies, string order)

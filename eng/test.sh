@@ -157,6 +157,8 @@ run_module() {
     # Counting calls therefore begins after 2 s without new code instead of 0.1 s, and goes to 10,000 (both hexadecimal).
     [[ $tier != long || ! $module =~ ^(Cluster|Native|Orleans|Web|Kvs|S3|Dpdk)$ ]] ||
         export DOTNET_TC_CallCountingDelayMs=7D0 DOTNET_TC_CallCountThreshold=2710
+    # These two test Orleans and its dashboard.
+    [[ ! $module =~ ^(Orleans|Web)$ ]] || unset RUM_TEST_PLANE
     each_part "$module" run_part | tee "$log" | sed -un '/^[^ ]/h; G; s/\nfailed .*//p'
     echo "$module: $(count succeeded "$log") passed, $(count failed "$log") failed, $(count skipped "$log") skipped in $SECONDS s"
 }

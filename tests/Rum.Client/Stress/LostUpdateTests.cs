@@ -16,7 +16,7 @@ public sealed class LostUpdateTests
     private const int PagesMin = 1000;
 
     [Theory]
-    [InlineData(PagerMode.Move, 0, 0), InlineData(PagerMode.Move, 60, 0), InlineData(PagerMode.Copy, 60, 0)]
+    [InlineData(PagerMode.Move, 0, 0), SoakData(PagerMode.Move, 60, 0), InlineData(PagerMode.Copy, 60, 0)]
     [InlineData(PagerMode.Copy, 0, 1), InlineData(PagerMode.Move, 60, 4)]
     internal void No_update_is_lost(PagerMode mode, long delayUs, int workers)
     {
@@ -74,7 +74,7 @@ public sealed class LostUpdateTests
     }
 
     [Theory]
-    [InlineData(PagerMode.Move, 2, false)]
+    [SoakData(PagerMode.Move, 2, false)]
     [InlineData(PagerMode.Copy, 4, false)]
     [InlineData(PagerMode.Move, 4, true)]
     [InlineData(PagerMode.Move, 16, false)]

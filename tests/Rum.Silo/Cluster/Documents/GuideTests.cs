@@ -7,6 +7,7 @@ public sealed class GuideTests
 {
     [Fact]
     [Trait("kind", "long")]
+    [Trait("plane", "auto")]
     public async Task ItsCommandsBuildAClusterThatLosesNothing()
     {
         string programs = Path.Combine(Repository.Root, "out", "bin");

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Rum.Core.Council;
 using Rum.Core.Sessions;
+using Rum.FastPath.Keys;
 using Rum.FastPath.Linux;
 using Rum.Silo.Council;
 using Rum.Silo.Paxos;
@@ -41,6 +42,8 @@ public sealed partial class SiloNode
                 SessionGrains = () => Plane.SessionGrains,
                 LeaseGrace = _settings.LeaseGrace,
                 RecoversAutomatically = _settings.SnapshotRecovery,
+                RequiresKeys = _settings is { KeyFile: not null, Security: SealRule.Require },
+                SharesOperatorData = _settings.SharesOperatorData,
             };
         }
         catch

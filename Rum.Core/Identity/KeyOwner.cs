@@ -3,18 +3,22 @@ namespace Rum.Core;
 /// <summary>
 /// By whose key a request came; what it may do follows. A tenant's number stands in the numbers of its sessions and
 /// segments, from bit <see cref="Shift"/> on: so a silo sees in every frame whose they are, though it knows neither.
-/// Those without one belong to nobody: they were made without a key, or by an operator.
+/// The operators' segments have the bit below it. All others have no owner, and every tenant may use them.
 /// </summary>
 /// <param name="Value">0: silos, and who comes by a way that asks for no key.</param>
 internal readonly record struct KeyOwner(uint Value)
 {
-    /// <summary>Below are the numbers that the council counts: a trillion.</summary>
+    /// <summary>Where a tenant's number begins.</summary>
     public const int Shift = 40;
+
+    /// <summary>The bits of the numbers that the council counts: half a trillion.</summary>
+    public const int CountBits = Shift - 1;
 
     /// <summary>The longest name of a tenant.</summary>
     public const int NameMax = 32;
 
     private const uint TenantMax = (1 << 23) - 1;
+    private const ulong OfOperators = 1UL << CountBits;
 
     /// <summary>Who may do everything but speak as a silo.</summary>
     public static KeyOwner Operators => new(uint.MaxValue);
@@ -42,14 +46,21 @@ internal readonly record struct KeyOwner(uint Value)
     /// <summary>The next tenant number; the first follows the last.</summary>
     internal KeyOwner Next => new(1 + (Value % TenantMax));
 
-    /// <summary>Whose session or segment that is; silos' where it is nobody's.</summary>
+    /// <summary>Which tenant's session or segment that is; silos' where it is no tenant's.</summary>
     public static KeyOwner Of(ulong number) => new((uint)(number >> Shift));
 
-    /// <summary>A number of the council's count as that of a session or segment of this owner.</summary>
+    /// <summary>As <see cref="Of"/>, but <see cref="Operators"/> for a segment of theirs.</summary>
+    public static KeyOwner OfSegment(SegmentId segment) =>
+        segment.Value >> CountBits == 1 ? Operators : Of(segment.Value);
+
+    /// <summary>A number of the council's count as that of a session of this owner.</summary>
     public ulong Mark(ulong counted) => IsTenant ? ((ulong)Value << Shift) | counted : counted;
 
+    /// <summary>The same for a segment.</summary>
+    public SegmentId MarkSegment(ulong counted) => new(this == Operators ? OfOperators | counted : Mark(counted));
+
     /// <summary>The council's count in a session's or segment's number.</summary>
-    public static ulong Counted(ulong number) => number & ((1UL << Shift) - 1);
+    public static ulong Counted(ulong number) => number & (OfOperators - 1);
 
     /// <summary>Whether it may speak for a session.</summary>
     public bool MaySpeakFor(SessionId session) => !IsTenant || Of(session.Value) == this;
@@ -59,5 +70,5 @@ internal readonly record struct KeyOwner(uint Value)
 
     /// <summary>Whether it may use a segment.</summary>
     public bool MayUse(SegmentId segment) =>
-        !IsTenant || Of(segment.Value) is { Value: var owner } && (owner == 0 || owner == Value);
+        !IsTenant || OfSegment(segment) is { Value: var owner } && (owner == 0 || owner == Value);
 }

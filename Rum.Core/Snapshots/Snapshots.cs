@@ -65,6 +65,8 @@ internal sealed record RestoreSegment(Allocate Segment) : Command
     public override SessionId Speaker => Segment.Session;
 
     internal override UInt128 TaggedKey => Segment.Key;
+
+    internal override int RequiredLevel => Owner == KeyOwner.Operators ? FeatureLevel.V05 : base.RequiredLevel;
 }
 
 /// <summary>How much of the session's restore is done, for those who ask for its segments.</summary>

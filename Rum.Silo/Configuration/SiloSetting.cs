@@ -117,6 +117,12 @@ internal sealed record SiloSetting(string Key, string Argument, string Help)
                 + "require if the silo has a key, else none)"
         ),
         new(
+            "operator-data",
+            "private|shared",
+            "shared lets every tenant read and change what operators create; use the same on every silo "
+                + "(default private)"
+        ),
+        new(
             "threads",
             "n",
             "Threads that serve pages, up to 64 (default: one per 4 CPUs, up to 8; with DPDK, by NIC speed; "

@@ -144,6 +144,9 @@ public sealed record SiloSettings
     /// <summary>What of frames that aren't sealed by a key.</summary>
     public SealRule Security { get; init; }
 
+    /// <summary>Whether what operators create has no owner, so that every tenant may use it.</summary>
+    internal bool SharesOperatorData { get; init; }
+
     /// <summary>Whether the silo looks for its key by itself: nobody named one, nor said that it has none.</summary>
     public bool FindsKey { get; init; }
 

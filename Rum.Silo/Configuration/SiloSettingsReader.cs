@@ -124,6 +124,7 @@ internal sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Set
         );
         // Who maps the silo's memory sees all of it, whoever's that is.
         bool direct = Choice("direct-reads", security != SealRule.Require, ("on", true), ("off", false));
+        bool shares = Choice("operator-data", false, ("private", false), ("shared", true));
         if (Errors.Count > 0 || self is null)
             return null;
 
@@ -142,6 +143,7 @@ internal sealed partial class SiloSettingsReader(IReadOnlyDictionary<string, Set
             Overcommit = overcommit,
             Transport = transport,
             DirectReads = direct,
+            SharesOperatorData = shares,
             Dpdk = dpdk,
             AgentSocket = agent,
             DataDirectory = data,

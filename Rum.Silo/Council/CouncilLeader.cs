@@ -176,6 +176,18 @@ internal sealed partial class CouncilLeader : ICouncil, IDisposable
         init => _seat.RecoversAutomatically = value;
     }
 
+    /// <inheritdoc cref="SeatState.RequiresKeys"/>
+    internal bool RequiresKeys
+    {
+        init => _seat.RequiresKeys = value;
+    }
+
+    /// <inheritdoc cref="SeatState.SharesOperatorData"/>
+    internal bool SharesOperatorData
+    {
+        init => _seat.SharesOperatorData = value;
+    }
+
     /// <inheritdoc cref="SeatState.Surveyed"/>
     internal Action? Surveyed
     {

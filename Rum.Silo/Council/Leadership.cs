@@ -21,6 +21,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
     private readonly SiloWatch _silos = new(seat, signs);
     private readonly SeatPlan _plan = new(seat, post);
     private readonly SiloVersions _versions = new(seat);
+    private readonly PrivacyWatch _privacy = new(seat);
     private readonly SparseContention _contention = new(seat);
     private readonly JoinWatch _joins = new(seat);
     private NameClaims? _claims;
@@ -279,6 +280,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
             _proposals.Add(new Proposal(default, change));
         Permits.ProposeExpiry(now, _proposals);
         _versions.ProposeLevel(_proposals);
+        _privacy.Propose(_proposals);
         Recovery.Propose(_proposals);
         Pause.Propose(_proposals);
         if (_proposals.Count == 0)

@@ -72,6 +72,12 @@ internal sealed class SeatState(Guid clusterId, uint generation, ILogger log, Fu
     /// </summary>
     public bool RecoversAutomatically { get; set; } = true;
 
+    /// <summary>Whether this silo requires keys while the council has not decided on that.</summary>
+    public bool RequiresKeys { get; set; }
+
+    /// <summary>Whether tenants may use what operators create while this seat leads.</summary>
+    public bool SharesOperatorData { get; set; }
+
     /// <summary>The silo of this process, 0 while unknown. Any thread.</summary>
     public SiloId OwnSilo
     {

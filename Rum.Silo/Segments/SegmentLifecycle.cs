@@ -33,7 +33,7 @@ internal sealed class SegmentLifecycle(
         return Create(
             allocate,
             allocate.Key == UInt128.Zero ? allocate.Session : default,
-            KeyOwner.Of(allocate.Session.Value)
+            placement.OwnerFor(allocate.Session)
         );
     }
 

@@ -23,13 +23,19 @@ internal sealed class SegmentNames
         name.Tenant.IsTenant ? _perTenant.GetValueOrDefault(name) : _shared.GetValueOrDefault(name.Key);
 
     /// <summary>
-    /// What a key means to a client. A tenant looks in its own namespace and then in the shared one. Any other client
-    /// looks in the shared one, and then finds a tenant's segment if only one tenant uses the key.
+    /// What a key means to a client. A tenant looks in its own namespace and then in the shared one, where it does not
+    /// see the operators' segments. Any other client looks in the shared one, and then finds a tenant's segment if only
+    /// one tenant uses the key.
     /// </summary>
     public SegmentRecord? Find(UInt128 key, KeyOwner asker)
     {
         if (asker.IsTenant)
-            return Get(new SegmentName(key, asker)) ?? _shared.GetValueOrDefault(key);
+            return Get(new SegmentName(key, asker))
+                ?? (
+                    _shared.GetValueOrDefault(key) is { } it && KeyOwner.OfSegment(it.Id) != KeyOwner.Operators
+                        ? it
+                        : null
+                );
         return _shared.GetValueOrDefault(key)
             ?? (_users.GetValueOrDefault(key) is (1, var only) ? Get(new SegmentName(key, new KeyOwner(only))) : null);
     }

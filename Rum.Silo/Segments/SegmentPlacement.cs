@@ -118,6 +118,12 @@ internal sealed class SegmentPlacement(
             : allocate;
     }
 
+    /// <summary>Who owns what a session creates.</summary>
+    public KeyOwner OwnerFor(SessionId session) =>
+        KeyOwner.Of(session.Value) is { IsTenant: true } tenant ? tenant
+        : policy.KeepsPrivate ? KeyOwner.Operators
+        : default;
+
     public SegmentRecord NewSegment(Allocate allocate, SessionId owner, KeyOwner tenant)
     {
         bool pinned = allocate.Silos.Count > 0;
@@ -140,7 +146,7 @@ internal sealed class SegmentPlacement(
             );
         return new SegmentRecord
         {
-            Id = new SegmentId(tenant.Mark(segments.NextNumber)),
+            Id = tenant.MarkSegment(segments.NextNumber),
             Key = allocate.Key,
             Copies = copies,
             Flags = flags,
@@ -152,7 +158,7 @@ internal sealed class SegmentPlacement(
     public SegmentRecord NewClone(SegmentRecord source, SessionId owner) =>
         new()
         {
-            Id = new SegmentId(KeyOwner.Of(owner.Value).Mark(segments.NextNumber)),
+            Id = OwnerFor(owner).MarkSegment(segments.NextNumber),
             Key = UInt128.Zero,
             Copies = source.Copies,
             Flags = source.Flags & ~(SegmentName.PerTenant | VersionFlags.Published | VersionFlags.Superseded),

@@ -166,8 +166,13 @@ internal sealed partial class Restorer
                 flags = (flags & ~SegmentFlags.Racks) | SegmentFlags.AnyRack;
             }
             var allocate = new Allocate(_session.Id, segment.Key, segment.Size, copies, flags, default);
+            KeyOwner saved = KeyOwner.OfSegment(segment.Id);
             Result made = await _session.AskAsync(
-                new RestoreSegment(allocate) { Owner = _tenants.OwnerOf(segment), Tag = segment.Tag },
+                new RestoreSegment(allocate)
+                {
+                    Owner = saved.IsTenant ? _tenants.OwnerOf(segment) : saved,
+                    Tag = segment.Tag,
+                },
                 stop
             );
             if (made is not SegmentResult it)

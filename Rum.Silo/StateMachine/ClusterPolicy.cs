@@ -20,6 +20,9 @@ internal sealed class ClusterPolicy(DecreeCounter decrees)
     /// <summary>What silos do with who has no key.</summary>
     public SecurityRule Security { get; private set; }
 
+    /// <summary>Whether new segments that are no tenant's belong to the operators.</summary>
+    public bool KeepsPrivate { get; private set; }
+
     /// <summary>The cluster's <see cref="FeatureLevel"/>.</summary>
     public int Level { get; private set; }
 
@@ -55,6 +58,12 @@ internal sealed class ClusterPolicy(DecreeCounter decrees)
         return decrees.Done();
     }
 
+    public Result Execute(KeepPrivate keep)
+    {
+        KeepsPrivate = keep.On;
+        return decrees.Done();
+    }
+
     // What the allocation says, else the cluster's default.
     public bool AcrossRacks(Allocate allocate) =>
         (allocate.Flags & (SegmentFlags.Racks | SegmentFlags.AnyRack)) switch
@@ -75,6 +84,12 @@ internal sealed class ClusterPolicy(DecreeCounter decrees)
     {
         Level = from.UpTo(FeatureLevel.Supported);
         return Level != FeatureLevel.Released;
+    }
+
+    public bool ReadPrivacy(ref SpanReader from)
+    {
+        KeepsPrivate = from.Bool();
+        return !from.Failed;
     }
 
     public bool ReadSecurity(ref SpanReader from)

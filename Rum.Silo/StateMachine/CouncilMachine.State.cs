@@ -93,6 +93,7 @@ internal sealed partial class CouncilMachine
                 _sessions.WriteRevoked(ref to);
                 _segments.WriteOrigins(ref to);
                 _handovers.Write(ref to);
+                to.Bool(_policy.KeepsPrivate);
             }
         }
         _restores.Write(ref to);
@@ -178,7 +179,7 @@ internal sealed partial class CouncilMachine
         && (Level < FeatureLevel.V03 || (Pause.Read(ref from) && _upkeep.Read(ref from)))
         && (Level < FeatureLevel.V03 || (_segments.ReadTags(ref from) && _snapshots.ReadTags(ref from)))
         && (Level < FeatureLevel.V05 || (_sessions.ReadRevoked(ref from) && _segments.ReadOrigins(ref from)))
-        && (Level < FeatureLevel.V05 || _handovers.Read(ref from));
+        && (Level < FeatureLevel.V05 || (_handovers.Read(ref from) && _policy.ReadPrivacy(ref from)));
 
     // Computes what wasn't written; false when the tables contradict each other.
     private bool Rebuild()

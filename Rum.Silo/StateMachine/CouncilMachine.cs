@@ -270,6 +270,9 @@ internal sealed partial class CouncilMachine
     /// <inheritdoc cref="SeatTable.Found"/>
     public void Found(ulong seat) => _seats.Found(seat);
 
+    /// <inheritdoc cref="ClusterPolicy.KeepsPrivate"/>
+    internal bool KeepsPrivate => _policy.KeepsPrivate;
+
     /// <inheritdoc cref="ClusterPolicy.RisesToTwo"/>
     internal void InitializeRisingCopies() => _policy.RisesToTwo = true;
 
@@ -397,6 +400,7 @@ internal sealed partial class CouncilMachine
             Configure it => _copyChanges.Execute(it),
             SetCopies it => _copyChanges.Execute(it),
             Secure it => _policy.Execute(it),
+            KeepPrivate it => _policy.Execute(it),
             RaiseLevel it => Raise(it),
             SetPlane it => _plane.Execute(it),
             PutMembershipRow it => _plane.Execute(it),

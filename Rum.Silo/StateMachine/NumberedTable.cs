@@ -26,7 +26,7 @@ internal sealed class NumberedTable<T>
     public IEnumerable<T> Values => From(0).Select(static it => it.Record);
 
     /// <summary>What the table is ordered by: a number with the count in front of its owner.</summary>
-    public static ulong PlaceOf(ulong number) => ulong.RotateLeft(number, 64 - KeyOwner.Shift);
+    public static ulong PlaceOf(ulong number) => ulong.RotateLeft(number, 64 - KeyOwner.CountBits);
 
     /// <summary>Throws where there is none.</summary>
     public T this[ulong number] =>
@@ -88,7 +88,7 @@ internal sealed class NumberedTable<T>
     {
         for (; at < _end; at++)
             if (_records[at] is { } record)
-                yield return (ulong.RotateRight(_places[at], 64 - KeyOwner.Shift), record);
+                yield return (ulong.RotateRight(_places[at], 64 - KeyOwner.CountBits), record);
     }
 
     private int Find(ulong number) => Array.BinarySearch(_places, 0, _end, PlaceOf(number));

@@ -170,6 +170,7 @@ internal static class CommandRows
         [
             new Row<Configure>(17, Operator, CopiesRule),
             new Row<Secure>(21, Operator, (ref f, it) => new(f.UpTo(it?.Rule, SecurityRule.Require))),
+            new Row<KeepPrivate>(58, Leader, (ref f, it) => new(f.Of(it?.On))),
             new Row<RaiseLevel>(22, Leader, (ref f, it) => new(f.Byte(it?.Level, FeatureLevel.Supported))),
             new Row<OfferSeat>(40, Silo, (ref f, it) => new(f.Of(it?.Silo), f.Of(it?.Incarnation), f.Of(it?.Seat))),
             new Row<ChangeCouncil>(41, Leader, (ref f, it) => new(f.Of(it?.Since), f.List(it?.Seats, Number))),
@@ -226,7 +227,13 @@ internal static class CommandRows
             ),
             new Row<RestoreSegment>(67, Operator, (ref f, it) => new(f.Of(it?.Segment, Allocation)))
             {
-                When = it => !it.Owner.IsTenant,
+                When = it => !it.Owner.IsTenant && it.Owner != KeyOwner.Operators,
+            },
+            new Row<RestoreSegment>(59, Operator, (ref f, it) =>
+                new(f.Of(it?.Segment, Allocation)) { Owner = KeyOwner.Operators }
+            )
+            {
+                When = it => it.Owner == KeyOwner.Operators,
             },
             new Row<RestoreSegment>(70, Operator, (ref f, it) =>
                 new(f.Of(it?.Segment, Allocation)) { Owner = f.Of(it?.Owner) }

@@ -89,9 +89,11 @@ internal sealed class LossAssessor(
     public SegmentRecord ReplacementOf(SegmentRecord lost, SnapshotRecord snapshot)
     {
         SnapshotSegment saved = snapshot.VersionOf(lost)!.Value;
+        // It belongs to the operators if either version did.
+        KeyOwner owner = KeyOwner.OfSegment(KeyOwner.OfSegment(lost.Id) == KeyOwner.Operators ? lost.Id : saved.Id);
         return new SegmentRecord
         {
-            Id = new SegmentId(KeyOwner.Of(lost.Id.Value).Mark(segments.NextNumber)),
+            Id = owner.MarkSegment(segments.NextNumber),
             Key = lost.Key,
             Tag = policy.Level >= FeatureLevel.V05 ? saved.Tag ?? lost.Tag : lost.Tag,
             Copies = Math.Min(saved.Copies, shards.CopiesMaxAt(saved.FirstShard)),

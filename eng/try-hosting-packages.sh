@@ -21,11 +21,12 @@ dotnet test user_tests -nologo > tests.log 2>&1 || true
 grep 'Failed: *0, Passed: *2,' tests.log || { cat tests.log >&2; exit 1; }
 
 cp -r "$root/apps/samples/vector_search" .
-# With the manual's line for publishing.
-sed -i "/AddRum/c $(grep IsPublishMode "$root/docs/using/testing.md")" vector_search/AppHost/Program.cs
 # Also record the link that Aspire's dashboard shows.
 sed -i '/AddRum/a memory.WithUrls(all => File.AppendAllLines("'"$PWD"'/links", all.Urls.Select(it => it.Url)));' \
     vector_search/AppHost/Program.cs
+# The manual's line for a deployment adds a second silo, for which the search waits too.
+sed -i -e "/WithUrls/a $(sed -n '/IsPublishMode/s/memory/spare/gp' "$root/docs/using/testing.md")" \
+    -e '/WithHttpEndpoint/i .WithReference(spare).WaitFor(spare)' vector_search/AppHost/Program.cs
 # The SDK's dnx fetches the Aspire CLI, which stores files and trusts a certificate in the home directory.
 PATH=$PATH:$(dirname "$(readlink -f "$(command -v dotnet)")")
 export HOME=$DOTNET_CLI_HOME ASPIRE_CLI_TELEMETRY_OPTOUT=true ASPIRE_DASHBOARD_TELEMETRY_OPTOUT=true
@@ -39,11 +40,11 @@ fail() {
     echo "vector_search: $1" >&2
     exit 1
 }
-get() { curl --fail --silent --noproxy '*' --max-time 60 "$1"; }
+get() { curl --fail-with-body --silent --show-error --noproxy '*' --max-time 60 "$1"; }
 
 # The service starts only when the silo is healthy.
 deadline=$((SECONDS + 300))
-until [ "$(get http://localhost:5080/health)" = Healthy ]; do
+until [ "$(get http://localhost:5080/health 2> /dev/null)" = Healthy ]; do
     kill -0 "$apphost" 2> /dev/null || fail "the AppHost exited"
     [ "$SECONDS" -lt "$deadline" ] || fail "the service did not become healthy"
     sleep 1
@@ -54,7 +55,7 @@ declare -A answers=()
 pattern='"version":([0-9]+),"matches":\[\{"id":42,'
 for ((searches = 0; ${#answers[@]} < 4; searches++)); do
     [ "$SECONDS" -lt "$deadline" ] || fail "only ${#answers[@]} versions arrived"
-    said=$(get http://localhost:5080/similar/42) || fail "a search failed"
+    said=$(get http://localhost:5080/similar/42) || fail "a search failed: $said"
     [[ $said =~ $pattern ]] || fail "a search returned $said"
     [ "${answers[${BASH_REMATCH[1]}]:=$said}" = "$said" ] || fail "a published version changed: $said"
 done

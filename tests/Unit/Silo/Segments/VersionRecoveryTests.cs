@@ -104,6 +104,25 @@ public sealed class VersionRecoveryTests
         }
     }
 
+    [Theory]
+    [InlineData(true, false), InlineData(false, true), InlineData(false, false)]
+    public void It_belongs_to_the_operators_if_the_saved_or_the_lost_segment_did(bool savedDid, bool lostDid)
+    {
+        _council.Say(new RaiseLevel(FeatureLevel.V05));
+        SessionId writer = _council.Session();
+        _council.Must(new KeepPrivate(savedDid));
+        SegmentId saved = _council.Allocate(writer, 1, "x").Segment;
+        _council.Snapshot();
+        _council.Must(new Free(writer, saved, 0));
+        _council.Must(new KeepPrivate(lostDid));
+        _council.Allocate(writer, 2, "x");
+        _council.Must(new CloseSession(writer));
+        CutPower();
+        Recover();
+        Assert.Equal((saved, 1), Content);
+        Assert.Equal(savedDid || lostDid, KeyOwner.OfSegment(Current.Id) == KeyOwner.Operators);
+    }
+
     [Fact]
     public void An_unreadable_version_is_passed_over_and_a_deleted_one_does_not_return()
     {

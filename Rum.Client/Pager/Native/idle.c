@@ -3,6 +3,7 @@
  * that starves, and stops all managed code meanwhile.
  */
 #define _GNU_SOURCE
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
@@ -76,6 +77,8 @@ int rum_watch_idle(struct rum_idle_watch *watch)
     if (entered) watch_while_it_serves(watch);
     /* First, so that a pager which pins itself just now sees it afterwards, or is unpinned here. */
     __atomic_store_n(&watch->on, 0, __ATOMIC_SEQ_CST);
-    sched_setaffinity(pager, sizeof watch->cpus, (const cpu_set_t *)watch->cpus);
+    /* setuid changes one thread after the other, so for a moment the pager is another user's. */
+    if (sched_setaffinity(pager, sizeof watch->cpus, (const cpu_set_t *)watch->cpus) != 0 && errno == EPERM)
+        return RUM_IDLE_STRANDED;
     return !entered ? RUM_IDLE_REFUSED : set_class(pager, SCHED_OTHER) == 0 ? RUM_IDLE_LEFT : RUM_IDLE_STRANDED;
 }

@@ -12,7 +12,7 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 
-enum { SIZE = 24 << 20, PATIENCE_S = 120 };
+enum { SIZE = 24 << 20, PATIENCE_S = 120, FREE_ROUNDS = 300 };
 
 static unsigned char *memory;
 static cpu_set_t all_cpus;
@@ -83,13 +83,18 @@ static void has_a_free_pager_when_its_faults_end(void)
     finish();
 }
 
-/* It has no right then to bring a thread back from the idle class: another thread must become the pager. */
+/*
+ * It has no right then to bring a thread back from the idle class: another thread must become the pager. A pager that
+ * had just left the class may instead stay as it was.
+ */
 static void may_change_its_user(void)
 {
     share_a_cpu();
     CHECK(setuid(65534) == 0, "setuid: %s", strerror(errno));
-    for (double end = now_s() + PATIENCE_S; sched_getscheduler(idle_pager) >= 0; touch_on_another_cpu()) {
-        CHECK(now_s() < end, "the first pager is still there");
+    double end = now_s() + PATIENCE_S;
+    for (int rounds = 0; sched_getscheduler(idle_pager) >= 0 && rounds < FREE_ROUNDS; touch_on_another_cpu()) {
+        CHECK(now_s() < end, "the first pager stays bound, in class %d", sched_getscheduler(idle_pager));
+        rounds = is_as_before(idle_pager) ? rounds + 1 : 0;
         /* Its faults must end now and then. */
         for (double pause = now_s() + 0.01; now_s() < pause;) {}
     }

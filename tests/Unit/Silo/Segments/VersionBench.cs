@@ -68,6 +68,7 @@ internal static class VersionBench
         council.Machine.Verify();
         byte[] checkpoint = CouncilSnapshot.Encode(council.Machine);
         Assert.True(CouncilSnapshot.TryDecode(checkpoint, out CouncilMachine? machine));
+        machine.Verify();
         Assert.Equal(checkpoint, CouncilSnapshot.Encode(machine));
         council.Machine = machine;
     }

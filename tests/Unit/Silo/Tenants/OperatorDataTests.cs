@@ -1,6 +1,5 @@
 using Rum.Core;
 using Rum.Core.Council;
-using Rum.Silo.StateMachine;
 
 namespace Rum.Tests.Unit.Core;
 
@@ -8,7 +7,7 @@ namespace Rum.Tests.Unit.Core;
 public sealed class OperatorDataTests
 {
     private static readonly KeyOwner Shop = KeyOwner.OfTenant("shop"u8);
-    private static readonly UInt128 Payroll = SegmentKey.FromName("payroll").Value;
+    private static readonly UInt128 Payroll = VersionBench.KeyOf("payroll");
     private readonly CouncilBench _council = new();
     private readonly SessionId _operator,
         _shop;
@@ -19,14 +18,14 @@ public sealed class OperatorDataTests
         Done(new RaiseLevel(FeatureLevel.V05));
         Done(new AdmitTenant("shop"));
         _operator = _council.Session();
-        _shop = Assert.IsType<SessionResult>(_council.Say(new OpenSession(77, "shop", "", 0) { Owner = Shop })).Session;
+        _shop = _council.SessionOf("shop");
     }
 
     [Fact]
     public void A_tenant_neither_finds_nor_uses_it_and_has_its_own_of_that_name()
     {
         Done(new KeepPrivate(true));
-        Restart();
+        _council.Reload();
         SegmentId named = _council.Allocate(_operator, 1, "payroll").Segment,
             anonymous = _council.Allocate(_operator, 1).Segment,
             clone = Made(new BeginClone(_operator, named, default));
@@ -36,7 +35,7 @@ public sealed class OperatorDataTests
         Assert.Equal(RumError.Forbidden, _council.Say(new Free(_shop, named, default)).Error);
 
         SegmentId own = _council.Allocate(_shop, 1, "payroll").Segment;
-        Restart();
+        _council.Reload();
         Assert.Equal((named, own), (Opened(_operator), Opened(_shop)));
     }
 
@@ -48,7 +47,7 @@ public sealed class OperatorDataTests
         SegmentId between = _council.Allocate(_operator, 1).Segment;
         Done(new KeepPrivate(false));
         SegmentId after = _council.Allocate(_operator, 1).Segment;
-        Restart();
+        _council.Reload();
 
         Assert.Equal([true, false, true], new[] { before, between, after }.Select(Shop.MayUse));
         Assert.Equal(before, Opened(_shop));
@@ -68,7 +67,7 @@ public sealed class OperatorDataTests
         var allocate = new Allocate(restorer, Payroll, 1, 1, default, default);
         SegmentId restored = Made(new RestoreSegment(allocate) { Owner = wasPrivate ? KeyOwner.Operators : default });
         Done(new CommitRestore(restorer));
-        Restart();
+        _council.Reload();
 
         Assert.Equal((restored, !wasPrivate), (Opened(restorer), Shop.MayUse(restored)));
         Assert.Equal(1, _council.Status.Segments);
@@ -79,11 +78,4 @@ public sealed class OperatorDataTests
     private SegmentId Made(Command command) => Assert.IsType<SegmentResult>(_council.Say(command)).Segment;
 
     private SegmentId Opened(SessionId session) => Made(new Open(session, Payroll, OpenMode.Read));
-
-    private void Restart()
-    {
-        Assert.True(CouncilSnapshot.TryDecode(CouncilSnapshot.Encode(_council.Machine), out CouncilMachine? machine));
-        machine.Verify();
-        _council.Machine = machine;
-    }
 }

@@ -87,8 +87,14 @@ expect_no_restarts() {
 # install_chart [MORE-VALUES]
 install_chart() { manual '^helm install' "s/ --wait/ ${1:+--set $1} --wait/"; }
 
-# Prints a digest of the secrets' contents.
-secrets() { kubectl get secrets --field-selector type=Opaque -o jsonpath='{.items[*].data}' | sha256sum; }
+# secrets [MORE-SELECTORS]: prints a digest of the secrets' contents.
+secrets() { kubectl get secrets --field-selector "type=Opaque${1:+,$1}" -o jsonpath='{.items[*].data}' | sha256sum; }
+
+# expect_tenant STORE TENANT
+expect_tenant() {
+    within 120 "store $1 of tenant $2" bash -c \
+        "kubectl exec rum-silo-0 -- rum segment show $1 --json | jq -e '.segment.tenant == \"$2\"'"
+}
 
 # Stops the silos as a user does; they must not wait for each other.
 uninstall() {

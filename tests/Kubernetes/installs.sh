@@ -16,7 +16,11 @@ install_once() {
     wait_whole 3
     if [[ $2 = *-1 ]]; then
         wait_orleans 3
-        [ "$1" != helm ] || manual '^helm test'
+        if [ "$1" = helm ]; then
+            manual '^helm test'
+            expect_tenant kvs/kvs rum-kvs
+            expect_tenant s3/s3 rum-s3
+        fi
         open_dashboard
     fi
     expect_no_restarts

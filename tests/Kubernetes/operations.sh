@@ -190,7 +190,8 @@ scenario_upgrade() {
     wait_whole 3
     expect_nothing_lost
     status_is 'all(.silos[]; .version != "0.4.0" and .capacity_bytes == 8589934592)'
-    [ "$(secrets)" = "$keys" ] || fail "the secrets have changed"
+    [ "$(secrets 'metadata.name!=rum-kvs-key,metadata.name!=rum-s3-key')" = "$keys" ] || fail "the secrets have changed"
+    expect_tenant kvs/kvs apps
     status_is 'all(.silos[], .; .plane.name == "static")'
     report helm-upgrade "$verdict, whose own pod is replaced; the plane is still static" "$STALL_MS_MAX" "$STALL_MS_MAX"
 

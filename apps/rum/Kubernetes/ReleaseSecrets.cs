@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Nodes;
 using Rum.FastPath.Keys;
 using Rum.FastPath.Linux;
@@ -9,7 +10,11 @@ namespace Rum.Cli.Kubernetes;
 internal sealed class ReleaseSecrets(KubernetesApi api, CancellationToken cancellation) : IDisposable
 {
     private const string RootSecret = "rum-cluster-key",
-        RootFile = "cluster.key";
+        RootFile = "cluster.key",
+        ProgramSecret = "rum-app-key",
+        TenantFile = "app.key";
+
+    private static readonly string[] s_servers = ["rum-kvs", "rum-s3"];
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("rum-");
 
@@ -30,16 +35,13 @@ internal sealed class ReleaseSecrets(KubernetesApi api, CancellationToken cancel
             ClusterKeys.Create(RootKeyFile);
             return new JsonObject { [RootFile] = File.ReadAllText(RootKeyFile) };
         });
-        string encoded = (string?)root["data"]?[RootFile]
-            ?? throw new CommandFailedException(ExitCode.Failed, $"the secret {RootSecret} has no entry {RootFile}");
         using (DurableFile file = DurableFile.Begin(RootKeyFile))
         {
-            file.Stream.Write(Convert.FromBase64String(encoded));
+            file.Stream.Write(EntryOf(root, RootSecret, RootFile));
             file.Commit();
         }
-        await EnsureAsync("rum-app-key", () =>
-            new() { ["app.key"] = ClusterKeys.Read(RootKeyFile).OfTenantNamed("apps") }
-        );
+        await EnsureServerKeysAsync();
+        await EnsureAsync(ProgramSecret, () => KeyOf("apps"));
         await EnsureAsync("rum-dashboard", static () => new() { ["password"] = Password() });
         if (kvs)
             await EnsureAsync("rum-kvs", static () => new() { ["password"] = Password() });
@@ -51,9 +53,38 @@ internal sealed class ReleaseSecrets(KubernetesApi api, CancellationToken cancel
 
     private static string Password() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
+    private static byte[] EntryOf(JsonNode secret, string name, string entry) =>
+        Convert.FromBase64String(
+            (string?)secret["data"]?[entry]
+                ?? throw new CommandFailedException(ExitCode.Failed, $"the secret {name} has no entry {entry}")
+        );
+
+    private JsonObject KeyOf(string tenant) =>
+        new() { [TenantFile] = ClusterKeys.Read(RootKeyFile).OfTenantNamed(tenant) };
+
+    // A server that has credentials but no key is older than 0.5, and its store belongs to the programs' tenant. Both
+    // keys are made before any credentials, and also for a server that is turned off, so that no later run is misled.
+    private async Task EnsureServerKeysAsync()
+    {
+        JsonNode? programs = await FindAsync(ProgramSecret);
+        foreach (string server in s_servers)
+        {
+            bool mayHaveStore = programs is not null && await FindAsync(server) is not null;
+            await EnsureAsync($"{server}-key", () =>
+            {
+                if (!mayHaveStore)
+                    return KeyOf(server);
+                Console.WriteLine($"{server} keeps its store, and so the tenant of {ProgramSecret}");
+                return new() { [TenantFile] = Encoding.UTF8.GetString(EntryOf(programs!, ProgramSecret, TenantFile)) };
+            });
+        }
+    }
+
+    private Task<JsonNode?> FindAsync(string name) => api.GetAsync("api/v1", $"secrets/{name}", cancellation);
+
     private async Task<JsonNode> EnsureAsync(string name, Func<JsonObject> generate)
     {
-        if (await api.GetAsync("api/v1", $"secrets/{name}", cancellation) is { } existing)
+        if (await FindAsync(name) is { } existing)
             return existing;
         var secret = new JsonObject
         {

@@ -55,7 +55,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [rum-cluster-key, rum-app-key, rum-dashboard, rum-kvs, rum-s3]
+    resourceNames: [rum-cluster-key, rum-app-key, rum-dashboard, rum-kvs, rum-kvs-key, rum-s3, rum-s3-key]
     verbs: [get]
   # Kubernetes cannot limit this verb to names.
   - apiGroups: [""]

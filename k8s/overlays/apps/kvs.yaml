@@ -150,7 +150,7 @@ spec:
             name: rum-machines
         - name: key
           secret:
-            secretName: rum-app-key
+            secretName: rum-kvs-key
             defaultMode: 0440
         - name: tmp
           emptyDir:

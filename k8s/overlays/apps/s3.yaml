@@ -152,7 +152,7 @@ spec:
             name: rum-machines
         - name: key
           secret:
-            secretName: rum-app-key
+            secretName: rum-s3-key
             defaultMode: 0440
         - name: tmp
           emptyDir:

@@ -8,9 +8,9 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Rum.Core;
 using Rum.FastPath.Keys;
+using Rum.FastPath.Linux;
 using Rum.Grains.Links;
 using Rum.Silo;
-using Rum.Silo.Http;
 
 namespace Rum.Grains.Hosting;
 
@@ -107,7 +107,10 @@ internal sealed partial class LinkGuard(SiloNode node, ILogger<LinkGuard> log)
         link is not null
             ? !Policy.Keys.HasRetired(link.Peer.Root)
             : Policy.Rule != SealRule.Require
-                || (node.Settings is { Dev: true, FindsKey: true } && LoopbackPeer.IsThisUser(connection));
+                || (
+                    node.Settings is { Dev: true, FindsKey: true }
+                    && LoopbackPeer.IsThisUser(connection.RemoteEndPoint, connection.LocalEndPoint)
+                );
 
     private CancellationToken BeginHandshake()
     {

@@ -1,6 +1,6 @@
 using System.Net;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Rum.FastPath.Linux;
 using Rum.Silo.Configuration;
 
 namespace Rum.Silo.Http;
@@ -41,15 +41,10 @@ internal sealed class NameAccess(SiloSettings settings)
         if (embedded || !HttpAccess.NamesLoopback(request.Host.Host))
             return false;
         ConnectionInfo connection = context.Connection;
-        IDictionary<object, object?> known = context.Features.Get<IConnectionItemsFeature>()?.Items ?? context.Items;
-        // Looked up once for a connection: the kernel's table lists every socket of the machine.
-        if (!known.TryGetValue(typeof(NameAccess), out object? owner))
-            known[typeof(NameAccess)] = owner =
-                connection is { RemoteIpAddress: { } peer, LocalIpAddress: { } own }
-                && LoopbackPeer.IsThisUserOrRoot(
-                    new IPEndPoint(peer, connection.RemotePort),
-                    new IPEndPoint(own, connection.LocalPort)
-                );
-        return owner is true;
+        return connection is { RemoteIpAddress: { } peer, LocalIpAddress: { } own }
+            && LoopbackPeer.IsThisUserOrRoot(
+                new IPEndPoint(peer, connection.RemotePort),
+                new IPEndPoint(own, connection.LocalPort)
+            );
     }
 }

@@ -41,7 +41,11 @@ internal static class KvsSetting
                     "The Redis version that INFO reports. Below 7.2.0, scores have 17 digits, as they had then "
                         + "(default: the engine's, 7.4)"
                 ),
-                ("password", "secret", "The password for AUTH; this or --acl is required unless bound to loopback"),
+                (
+                    "password",
+                    "secret",
+                    "The password for AUTH; without this or --acl, only this user and root may connect, on loopback"
+                ),
                 ("acl", "file", "A Redis ACL file, with lines such as: user alice on >secret ~* +@all"),
             ]
         );

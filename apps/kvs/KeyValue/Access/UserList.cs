@@ -18,6 +18,9 @@ internal sealed class UserList(AccessControlList users, string file)
 
     public bool HasFile => file.Length > 0;
 
+    /// <summary>Whether a client needs no password, although no ACL file says so.</summary>
+    public bool IsUnprotected => !HasFile && Find(Default) is { IsEnabled: true, IsPasswordless: true };
+
     public IEnumerable<User> All => users.GetUserHandles().Values.Select(static handle => handle.User);
 
     /// <summary>Reads an ACL file.</summary>

@@ -24,6 +24,7 @@ internal sealed class Listener(
 {
     private ServingThreads? _threads;
     private Acceptor? _acceptor;
+    private bool _hasRefusedUser;
 
     /// <inheritdoc/>
     public override IEnumerable<IMessageConsumer> ActiveConsumers() =>
@@ -62,13 +63,24 @@ internal sealed class Listener(
     private IEnumerable<ClientSession> Sessions =>
         activeHandlers.Keys.Select(static handler => handler.Session).OfType<ClientSession>();
 
-    private void Take(Socket socket)
+    private ReadOnlySpan<byte> FindRefusal(Socket socket)
     {
         if (activeHandlerCount >= server.ClientsMax || ResourceLimits.ConnectionsLeft <= 0)
+            return "-ERR max number of clients reached\r\n"u8;
+        if (!server.Users.IsUnprotected || LoopbackPeer.IsThisUserOrRoot(socket.RemoteEndPoint, socket.LocalEndPoint))
+            return [];
+        if (!Interlocked.Exchange(ref _hasRefusedUser, true))
+            NetworkLog.OtherUser(server.Logger);
+        return "-DENIED without --password or --acl, rum-kvs serves only its own user and root\r\n"u8;
+    }
+
+    private void Take(Socket socket)
+    {
+        if (FindRefusal(socket) is [_, ..] refusal)
         {
             server.Traffic.Reject();
             if (tls is null)
-                socket.Send("-ERR max number of clients reached\r\n"u8);
+                socket.Send(refusal);
             socket.Dispose();
             return;
         }

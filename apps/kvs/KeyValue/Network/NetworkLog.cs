@@ -15,4 +15,10 @@ internal static partial class NetworkLog
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "the TLS handshake with {Client} failed: {Reason}")]
     public static partial void NoTls(ILogger logger, string client, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "refused a client that is not known to be this server's user or root; others need --password or --acl"
+    )]
+    public static partial void OtherUser(ILogger logger);
 }

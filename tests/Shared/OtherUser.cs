@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Rum.Native.Tests;
+namespace Rum.Tests;
 
 /// <summary>Starts programs as a user without privileges; skips the test where that can't be.</summary>
 internal static class OtherUser

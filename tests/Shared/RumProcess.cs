@@ -56,6 +56,8 @@ internal sealed class RumProcess : TestProcess
     public static RumProcess StartBench(params string[] arguments) =>
         new(Path.Combine(AppContext.BaseDirectory, "rum-bench.dll"), arguments);
 
+    public static RumProcess StartRelease(string program, string[] arguments) => new(program, arguments);
+
     public static RumProcess Start(params string[] arguments) => Start(new Dictionary<string, string>(), arguments);
 
     public static RumProcess Start(IReadOnlyDictionary<string, string> environment, params string[] arguments) =>

@@ -78,6 +78,15 @@ internal sealed class TestCluster : IDisposable
     /// <summary>Variables for the silos that start from now on, each in a new process.</summary>
     public IReadOnlyDictionary<string, string>? Environment { get; set; }
 
+    /// <summary>Another release's rum.dll, for the silos that start from now on. It needs the defaults.</summary>
+    public string? Program { get; set; }
+
+    /// <summary>Whether so many silos are up, with all copies and a council that can spare one of them.</summary>
+    public static bool IsWhole(ClusterReport cluster, int silos) =>
+        cluster.Shards is { Incomplete: 0, Learning: 0, Lost: 0 }
+        && cluster.Silos.Count(static silo => silo.State == "up") == silos
+        && cluster.Council.Count(static it => it is { Role: not "candidate", AnsweredMs: < 1000, Behind: 0 }) == 3;
+
     public void Start(int silo, params string[] own)
     {
         string memory =
@@ -119,6 +128,7 @@ internal sealed class TestCluster : IDisposable
             Directory.CreateDirectory(Data);
         _silos[silo] =
             silo == 0 && Disk is not null ? RumProcess.StartOnDisk(Data, Disk, arguments)
+            : Program is not null ? RumProcess.StartRelease(Program, arguments)
             : Environment is not null ? RumProcess.Start(Environment, arguments)
             : RumProcess.StartSilo(isRestart, arguments);
     }
@@ -166,6 +176,12 @@ internal sealed class TestCluster : IDisposable
         Assert.True(answer.Error == RumError.None, answer.Message);
         return ReportMapper.Report(((StatusAnswer)answer).Status);
     }
+
+    /// <summary>As <see cref="StatusAsync"/>; null between two leaders.</summary>
+    public async Task<ClusterReport?> TryStatusAsync() =>
+        await this.RumAsync("status", "--json") is { Exit: 0 } status
+            ? JsonSerializer.Deserialize(status.Output, ReportJson.Default.ClusterReport)
+            : null;
 
     /// <summary>The JSON output of a command of <c>rum</c>, which must succeed.</summary>
     public async Task<T> AskAsync<T>(JsonTypeInfo<T> type, params string[] command) =>

@@ -42,6 +42,15 @@ public sealed class ClusterSimulationTests
         RunAll(ClusterTrouble.Copies, SeedCount.Or(2, 40), "deaths", "changes to 3 copies", "changes to 1 copies");
 
     [Fact]
+    public void A_further_copy_that_counts_before_it_is_made_is_caught() =>
+        Caught(
+            new BrokenCluster { Council = council => new EmptyCopies(council) },
+            seeds: 10,
+            ClusterTrouble.Copies,
+            ", in sync, has version"
+        );
+
+    [Fact]
     [Trait("kind", "long")]
     public void Clients_that_die_or_are_away_for_too_long_leave_nothing_behind() =>
         RunAll(ClusterTrouble.Clients, Seeds / 2, nameof(Expire));

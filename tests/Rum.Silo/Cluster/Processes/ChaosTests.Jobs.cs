@@ -19,6 +19,7 @@ public sealed partial class ChaosTests
         await MakeKeysAsync(root, own);
         using var cluster = new TestCluster(Silos)
         {
+            HasDefaults = true,
             Seats = true,
             Memory = "768M",
             CouncilMemory = "768M",
@@ -75,7 +76,6 @@ public sealed partial class ChaosTests
                 {
                     ["RUM_MACHINES"] = cluster.Machines,
                     ["RUM_KEY_FILE"] = own,
-                    ["RUM_COPIES"] = "2",
                     ["RUM_WORKERS"] = $"{workers}",
                     ["RUM_LEASE"] = "2h",
                     ["RUM_RUN_WAIT"] = "on",

@@ -7,8 +7,8 @@ namespace Rum.Cluster.Tests.Processes;
 
 /// <summary>
 /// <c>make chaos</c>: five silos and four programs as processes, and for a bounded time one fault after the other:
-/// kill -9 of any silo and of the one that leads the council, SIGSTOP, drains, joins, and silos that nobody hears where
-/// the network is our own. A fault that can take a copy waits until all copies are there.
+/// kill -9 of any silo and of the one that leads the council, SIGTERM, SIGSTOP, drains, joins, and silos that nobody
+/// hears where the network is our own. A fault that can take a copy waits until all copies are there.
 /// </summary>
 [Trait("processes", "new")]
 public sealed partial class ChaosTests
@@ -38,8 +38,8 @@ public sealed partial class ChaosTests
             Assert.Skip("it is run by make chaos");
         var random = new Random(_seed);
         Say(
-            $"seed {_seed}, {_seconds} s, {Silos} silos, {Programs.Length} programs with keys and 2 copies of each "
-                + $"page{(OwnNetwork.Inside ? ", partitions by nftables" : ", no partitions: the network is not ours")}"
+            $"seed {_seed}, {_seconds} s, {Silos} silos, {Programs.Length} programs with the default settings"
+                + $"{(OwnNetwork.Inside ? ", partitions by nftables" : ", no partitions: the network is not ours")}"
         );
         using var directory = new TemporaryDirectory();
         string root = directory.File("cluster.key"),
@@ -47,6 +47,7 @@ public sealed partial class ChaosTests
         await MakeKeysAsync(root, own);
         using var cluster = new TestCluster(Silos)
         {
+            HasDefaults = true,
             Seats = true,
             Memory = "512M",
             CouncilMemory = "512M",
@@ -70,7 +71,6 @@ public sealed partial class ChaosTests
                     ["RUM_PAGERS"] = $"{pagers}",
                     ["RUM_WORKERS"] = $"{workers}",
                     ["RUM_CACHE"] = $"{4 * pagers}M",
-                    ["RUM_COPIES"] = "2",
                     ["RUM_KEY_FILE"] = own,
                 };
                 clients.Add(NativeProgram.Start(program, environment, $"{_seed + clients.Count}"));
@@ -93,7 +93,7 @@ public sealed partial class ChaosTests
                 client.Say("stop");
             foreach (NativeProgram client in clients)
                 Assert.True(await client.ExitAsync(120) == 0, client.Output);
-            Assert.Equal(0, (await StatusAsync(cluster))!.Shards.Lost);
+            Assert.Equal(0, (await cluster.TryStatusAsync())!.Shards.Lost);
             string plane = await WholePlaneAsync(cluster);
             Say(
                 $"faults={faults} plane={plane} operations={Sum(clients, "operations")} bytes_verified="
@@ -139,7 +139,6 @@ public sealed partial class ChaosTests
                 ["RUM_MACHINES"] = cluster.Machines,
                 ["RUM_KEY_FILE"] = key,
                 ["RUM_CACHE"] = "4M",
-                ["RUM_COPIES"] = "2",
             },
             "fill",
             "4"
@@ -154,7 +153,7 @@ public sealed partial class ChaosTests
         await Eventually.Async(
             async () =>
             {
-                planes = [.. ((await StatusAsync(cluster))?.Silos ?? []).Select(static silo => silo.Plane)];
+                planes = [.. ((await cluster.TryStatusAsync())?.Silos ?? []).Select(static silo => silo.Plane)];
                 return planes.Length == Silos
                     && planes.All(static plane => plane is { Name: "static" } or { OrleansSilos: Silos, Trouble: "" });
             },
@@ -171,6 +170,10 @@ public sealed partial class ChaosTests
         switch (random.Next(OwnNetwork.Inside ? 8 : 5))
         {
             case 0:
+                Say($"SIGTERM of silo {silo}, then it starts again");
+                Assert.Equal(0, await cluster.Silo(silo).StopAsync());
+                await StartAsync(cluster, silo);
+                break;
             case 1:
                 await KillAsync(cluster, silo, random, silo == leader ? "kill -9 of the leader," : "kill -9 of");
                 break;
@@ -254,12 +257,8 @@ public sealed partial class ChaosTests
             {
                 foreach (NativeProgram client in clients)
                     Assert.False(client.HasExited, client.Output);
-                last = await StatusAsync(cluster);
-                return last is { Shards: { Incomplete: 0, Learning: 0 } }
-                    && last.Silos.Count(silo => silo.State == "up") == Silos
-                    && last.Council.Count(seat =>
-                        seat.Role != "candidate" && seat.AnsweredMs < 1000 && seat.Behind == 0
-                    ) == 3;
+                last = await cluster.TryStatusAsync();
+                return last is not null && TestCluster.IsWhole(last, Silos);
             },
             "every shard with its copies in sync, and a whole council",
             () => $"{last} {string.Join(", ", last?.Council ?? [])}"
@@ -268,15 +267,8 @@ public sealed partial class ChaosTests
 
     private static async Task<int> LeaderAsync(TestCluster cluster)
     {
-        string endpoint = (await StatusAsync(cluster))!.Council.Single(seat => seat.Role == "leader").Endpoint;
+        string endpoint = (await cluster.TryStatusAsync())!.Council.Single(seat => seat.Role == "leader").Endpoint;
         return Enumerable.Range(0, Silos).Single(silo => cluster.Address(silo).ToString() == endpoint);
-    }
-
-    // Between two leaders nobody can say.
-    private static async Task<ClusterReport?> StatusAsync(TestCluster cluster)
-    {
-        (int exit, string output, _) = await RumProcess.RunAsync("status", "--machines", cluster.Machines, "--json");
-        return exit == 0 ? System.Text.Json.JsonSerializer.Deserialize(output, ReportJson.Default.ClusterReport) : null;
     }
 
     private static long Sum(List<NativeProgram> clients, string name) => clients.Sum(client => Number(client, name));

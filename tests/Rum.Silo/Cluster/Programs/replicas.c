@@ -96,7 +96,7 @@ int main(int count, char **arguments)
     /* Whole lines through poll: nothing may wait in a buffer of the library. */
     setvbuf(stdin, NULL, _IONBF, 0);
     if (rum_init(NULL) != 0) return failed();
-    memory = rum_alloc_segment(Bytes, NULL, NULL, RUM_COPIES(2));
+    memory = rum_alloc_segment(Bytes, NULL, NULL, 0);
     if (!memory) return failed();
     for (size_t page = 0; page < Pages; page++) write_page(page, ++stamp);
     longest_write = 0;

@@ -152,7 +152,7 @@ public sealed class UpgradeTests
     private void Start(int silo, string rum, TemporaryDirectory directory, string[] more)
     {
         _silos[silo]?.Dispose();
-        _silos[silo] = new Rum(
+        _silos[silo] = RumProcess.StartRelease(
             rum,
             [
                 "silo",
@@ -183,12 +183,10 @@ public sealed class UpgradeTests
                 CommandResult status = await WarmRum.RunWithAsync(machines, key, "status", "--json");
                 last = status.Said;
                 return status.Exit == 0
-                    && JsonSerializer.Deserialize(status.Output, ReportJson.Default.ClusterReport)
-                        is { Shards: { Incomplete: 0, Learning: 0, Lost: 0 } } cluster
-                    && cluster.Silos.Count(static silo => silo.State == "up") == Silos
-                    && cluster.Council.Count(static seat =>
-                        seat.Role != "candidate" && seat.AnsweredMs < 1000 && seat.Behind == 0
-                    ) == Silos;
+                    && TestCluster.IsWhole(
+                        JsonSerializer.Deserialize(status.Output, ReportJson.Default.ClusterReport)!,
+                        Silos
+                    );
             },
             "all silos are up, with all copies and a whole council",
             () => WithLogs(last)
@@ -197,7 +195,4 @@ public sealed class UpgradeTests
 
     private string WithLogs(string output) =>
         string.Join("\n", [output, .. _silos.Select(static (silo, i) => $"Silo {i}:\n{silo!.Said}")]);
-
-    private sealed class Rum(string program, params string[] arguments)
-        : TestProcess("dotnet", [program, .. arguments], new Dictionary<string, string>());
 }

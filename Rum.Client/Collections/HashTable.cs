@@ -55,6 +55,12 @@ internal sealed class HashTable<TKey, TValue> : Table<TKey, TValue>
             );
         KeyRule<TKey>.Require(options, header.KeyShape);
         _refusal = StoredKeys<TKey>.FindProblem(store, _keys, options, segment.Title);
+        // All keys were just found, so later openers with this key type need not check them again.
+        if (
+            (_refusal, header.KeyShape, segment.Access) is (null, KeyShape.Unrecorded, RumAccess.Write)
+            && ValueCodec<TKey>.IsSerialized
+        )
+            (header with { KeyShape = KeyShape.Of(options) }).Write(segment);
         if (_refusal is not null && !options.AllowChangedKeys)
             throw new InvalidDataException(_refusal);
     }

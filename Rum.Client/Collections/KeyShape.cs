@@ -16,8 +16,7 @@ internal static class KeyShape
     // The keys are not JSON.
     private const uint Opaque = 1;
 
-    private const int KeysOfSameShape = 8,
-        KeysOfUnknownShape = 1000;
+    private const int KeysOfSameShape = 8;
 
     internal static uint Of<TKey>(RumDictionaryOptions<TKey> options)
     {
@@ -30,10 +29,7 @@ internal static class KeyShape
 
     /// <summary>How many keys show whether those of a stored shape can be found with these options.</summary>
     internal static long KeysToCheck<TKey>(uint stored, RumDictionaryOptions<TKey> options) =>
-        !ValueCodec<TKey>.IsSerialized ? KeysOfSameShape
-        : stored is Unrecorded or Opaque ? KeysOfUnknownShape
-        : stored == Of(options) ? KeysOfSameShape
-        : long.MaxValue;
+        !ValueCodec<TKey>.IsSerialized || (stored != Opaque && stored == Of(options)) ? KeysOfSameShape : long.MaxValue;
 
     // A stored format. The names of a program's types and the order of members do not count.
     private static string Describe(JsonTypeInfo type, List<Type> seen)

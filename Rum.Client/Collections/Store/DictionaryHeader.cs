@@ -15,8 +15,8 @@ internal enum KeyComparison
 }
 
 /// <summary>
-/// The first page of a dictionary in format 2, which never changes. Its magic number is written last, over that of
-/// format 1 in a migration, so all else stands behind that format's header.
+/// The first page of a dictionary in format 2. Only an unrecorded key shape ever changes. Its magic number is written
+/// last, over that of format 1 in a migration, so all else stands behind that format's header.
 /// </summary>
 /// <param name="Fields">The fixed part.</param>
 /// <param name="KeyType">See <see cref="ValueCodec{T}.Name"/>.</param>

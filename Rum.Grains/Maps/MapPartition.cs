@@ -160,7 +160,7 @@ internal sealed class MapPartition
         foreach (Call call in _calls)
         {
             for (ReadOnlyMemory<byte> frames = call.Frames; !frames.IsEmpty; call.Requests++)
-                _requests.Add(MapRequest.Take(ref frames));
+                _requests.Add(WithLimit(MapRequest.Take(ref frames)));
         }
         bool began = false;
         try
@@ -182,6 +182,14 @@ internal sealed class MapPartition
             return await FailAsync(failure, began).ConfigureAwait(false);
         }
     }
+
+    private MapRequest WithLimit(MapRequest request) =>
+        request is { Stores: true, SizeLimit: 0 } && request.Flags.HasFlag(MapFlags.Evictable)
+            ? request with
+            {
+                SizeLimit = _storage.CacheLimit,
+            }
+            : request;
 
     /// <inheritdoc cref="PartitionSegment.OpenAsync"/>
     private async Task<string?> OpenAsync(bool creates)

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.FastPath.Client;
 using Rum.Grains.Maps.Store;
 using Rum.SharedMap.Wire;
@@ -16,11 +18,16 @@ internal sealed class MapStorage(SiloNode node, GrainCouncil council) : IDisposa
     // 64 MiB.
     private const int CachedPagesMax = 16_384;
 
+    // The largest value fits into a partition's share of this.
+    private const long CacheLimitMin = 256 << 20;
+    private const int CachePartOfCluster = 8;
+
     private readonly Dictionary<KeyOwner, Task<TenantSession>> _sessions = [];
     private readonly Dictionary<Task<TenantSession>, int> _users = [];
 
     // The council cannot tell two activations in one session apart, so a partition has only one of them here.
     private readonly HashSet<PartitionId> _renters = [];
+    private StrongBox<(ClusterView? View, long Bytes)> _cacheLimit = new();
     private PageTransfers? _pages;
     private bool _disposed;
 
@@ -28,6 +35,24 @@ internal sealed class MapStorage(SiloNode node, GrainCouncil council) : IDisposa
     public ClusterClock Clock => node.Clock;
 
     public BucketCache Cache { get; } = new(CachedPagesMax);
+
+    /// <summary>
+    /// The size limit of a cache that has none. It would otherwise fill the cluster, and leave nothing for programs and
+    /// repairs.
+    /// </summary>
+    public long CacheLimit
+    {
+        get
+        {
+            (ClusterView? View, long Bytes) known = _cacheLimit.Value;
+            if (node.Membership.Map?.View is { } view && !ReferenceEquals(view, known.View))
+            {
+                long capacity = view.Members.Sum(static it => it.State == MemberState.Left ? 0 : it.Capacity);
+                _cacheLimit = new(known = (view, capacity / CachePartOfCluster));
+            }
+            return Math.Max(known.Bytes, CacheLimitMin);
+        }
+    }
 
     public PageTransfers Pages
     {

@@ -73,6 +73,20 @@ public sealed class DictionaryKeyTests(Silo silo)
         Assert.Equal(2, letters.Keys.Count(letters.ContainsKey));
     }
 
+    [Fact]
+    public async Task A_released_dictionary_is_refused_for_one_key_in_thousands_and_then_gets_its_shape()
+    {
+        await using RumClient client = await silo.ConnectAsync();
+        IEnumerable<Order<Account>> orders = Enumerable
+            .Range(0, 20_000)
+            .Select(static it => new Order<Account>(it, null));
+        await StoreAsync(client, isReleased: true, orders.Append(new(-1, new("ann", 1))));
+        await RefusesAsync<Order<WithRegion>>(client);
+        await (await OpenAsync<Order<Account>>(client)).DisposeAsync();
+        await using RumSegment segment = await client.OpenAsync(_name);
+        Assert.NotEqual(KeyShape.Unrecorded, DictionaryHeader.Read(segment).KeyShape);
+    }
+
     private async Task StoreAsync<TKey>(RumClient client, bool isReleased, IEnumerable<TKey> keys)
     {
         await using (var table = await RumDictionary<TKey, int>.OpenOrCreateAsync(client, _name))

@@ -36,6 +36,14 @@ public sealed partial class RumArray<T>
         }
     }
 
+    /// <summary>As <see cref="Chunks"/>, but a store into a chunk does not compile.</summary>
+    public IEnumerable<RumReadOnlyChunk<T>> ReadOnlyChunks() =>
+        Chunks().Select(static chunk => new RumReadOnlyChunk<T>(chunk));
+
+    /// <summary>As <see cref="ReadOnlyChunks"/>, without blocking a thread.</summary>
+    public IAsyncEnumerable<RumReadOnlyChunk<T>> ReadOnlyChunksAsync(CancellationToken cancellationToken = default) =>
+        ChunksAsync(cancellationToken).Select(static chunk => new RumReadOnlyChunk<T>(chunk));
+
     /// <summary>Enumerates the values, and keeps one chunk pinned meanwhile.</summary>
     public IEnumerator<T> GetEnumerator()
     {

@@ -6,7 +6,8 @@ namespace Rum;
 
 /// <summary>
 /// Consecutive values of a <see cref="RumArray{T}"/>, in place. They are pinned until the enumeration moves on; then
-/// the chunk throws <see cref="ObjectDisposedException"/>. A store to a read-only segment ends the process.
+/// the chunk throws <see cref="ObjectDisposedException"/>. A store to a read-only segment ends the process, so
+/// read that with <see cref="RumArray{T}.ReadOnlyChunks"/>.
 /// </summary>
 /// <typeparam name="T">The array's type of values.</typeparam>
 public sealed class RumChunk<T>

@@ -171,7 +171,7 @@ public class PublishTests(Silo silo)
     private static long ValueOf(RumSegment version)
     {
         long value = version.Read<long>(0);
-        foreach (RumChunk<long> chunk in new RumArray<long>(version).Chunks())
+        foreach (RumReadOnlyChunk<long> chunk in new RumArray<long>(version).ReadOnlyChunks())
             Assert.False(chunk.Span.ContainsAnyExcept(value));
         return value;
     }

@@ -31,7 +31,7 @@ static async Task<IResult> SearchAsync(long id, RumFollower follower, Cancellati
 
     Embedding query = vectors[id];
     var best = new PriorityQueue<long, float>();
-    await foreach (RumChunk<Embedding> chunk in vectors.ChunksAsync(aborted))
+    await foreach (RumReadOnlyChunk<Embedding> chunk in vectors.ReadOnlyChunksAsync(aborted))
     {
         long index = chunk.Index;
         foreach (ref readonly Embedding vector in chunk.Span)

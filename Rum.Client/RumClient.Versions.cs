@@ -1,12 +1,13 @@
 using System.Runtime.CompilerServices;
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.Diagnostics;
 using Rum.Native;
 using Rum.Session;
 
 namespace Rum;
 
-// Publishing, following and listing names.
+// Publishing, following, listing and granting names.
 public sealed partial class RumClient
 {
     private static readonly TimeSpan FollowPause = TimeSpan.FromSeconds(1);
@@ -52,6 +53,7 @@ public sealed partial class RumClient
     /// or is not published. After a client of <c>AddRumClient</c> has reconnected, it opens the current version again.
     /// </remarks>
     /// <exception cref="SessionExpiredException">The session was lost, and the client does not reconnect.</exception>
+    /// <exception cref="RumException">With <see cref="RumError.Forbidden"/>: the name's grant was revoked.</exception>
     /// <exception cref="RumConfigurationException">A silo is older than RUM 0.4.</exception>
     public async IAsyncEnumerable<RumSegment> FollowAsync(
         string name,
@@ -98,6 +100,42 @@ public sealed partial class RumClient
                 .ControlAsync("list names", () => Calls.ListNames(prefix, names), null, cancellationToken)
                 .ConfigureAwait(false);
             return names;
+        }
+    }
+
+    /// <summary>
+    /// Lets another tenant read a segment or directory of this client's tenant, and all later versions of that name.
+    /// The reader opens it as <c>rum://OWNER/NAME</c>.
+    /// </summary>
+    /// <exception cref="SegmentNotFoundException">This tenant has nothing with that name.</exception>
+    /// <exception cref="RumConfigurationException">A silo is older than RUM 0.5.</exception>
+    public ValueTask GrantAsync(string name, string tenant, CancellationToken cancellationToken = default) =>
+        SetGrantAsync(name, tenant, on: true, cancellationToken);
+
+    /// <summary>Takes a grant back. The reader's opens fail from now on, and it loses what it has open.</summary>
+    /// <exception cref="SegmentNotFoundException">The name was never granted to that tenant.</exception>
+    public ValueTask RevokeAsync(string name, string tenant, CancellationToken cancellationToken = default) =>
+        SetGrantAsync(name, tenant, on: false, cancellationToken);
+
+    private async ValueTask SetGrantAsync(string name, string tenant, bool on, CancellationToken cancellationToken)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentException.ThrowIfNullOrEmpty(tenant);
+        if (!new Grant("", name, tenant).IsSound)
+            throw new ArgumentException(Grant.Expected);
+        await CallAsync(SetAsync, cancellationToken).ConfigureAwait(false);
+
+        async ValueTask<bool> SetAsync(ClientSession session)
+        {
+            await session
+                .ControlAsync(
+                    on ? "grant" : "revoke",
+                    () => LibRum.rum_client_set_grant(name, tenant, on ? 1 : 0),
+                    null,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            return on;
         }
     }
 

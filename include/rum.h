@@ -251,6 +251,14 @@ typedef struct rum_name_info {
  */
 int rum_list_names(const char *prefix, int (*each)(void *state, const rum_name_info *info), void *state);
 
+/*
+ * rum_grant lets another tenant read a segment or directory of this program's tenant, and all later versions of that
+ * name (docs/using/sharing.md). The reader opens it as "rum://OWNER/NAME". After rum_revoke its opens fail with
+ * Forbidden, and what it has mapped is unmapped. Both fail with Incompatible while a silo is older than RUM 0.5.
+ */
+int rum_grant(const char *name, const char *tenant);
+int rum_revoke(const char *name, const char *tenant);
+
 /* Writes a mapped segment back and unmaps it; one that was opened more than once, at its last close. A named segment
  * stays in the silos. After Timeout (with RUM_FAULT_TIMEOUT) it is mapped still. */
 int rum_close(void *pointer);

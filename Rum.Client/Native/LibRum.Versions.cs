@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Rum.Native;
 
-// Calls that publish, follow and list names. All block.
+// Calls that publish, follow, list and grant names. All block.
 internal static unsafe partial class LibRum
 {
     /// <summary>Maps a draft for the request's key; a clone of its segment if the request is for 0 bytes.</summary>
@@ -20,4 +20,7 @@ internal static unsafe partial class LibRum
     /// <summary>The caller frees the list.</summary>
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int rum_client_list_names(string prefix, NativeName** list, out int count);
+
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial int rum_client_set_grant(string name, string tenant, int on);
 }

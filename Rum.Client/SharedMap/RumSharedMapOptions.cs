@@ -36,8 +36,9 @@ public sealed class RumSharedMapOptions
 
     /// <summary>
     /// The bytes of remote memory, for each copy, beyond which this client's writes do not grow the map: at least
-    /// 1 MiB, or null for no limit. Each of the 16 partitions gets an equal share, which a value must fit into. At the
-    /// limit a write evicts cache entries, or else fails with <see cref="RumSharedMapError.OutOfMemory"/>.
+    /// 1 MiB. Each of the 16 partitions gets an equal share, which a value must fit into. At the limit a write evicts
+    /// cache entries, or else fails with <see cref="RumSharedMapError.OutOfMemory"/>. With null, a map has no limit,
+    /// and a cache has an eighth of the cluster's capacity, or 256 MiB if that is more.
     /// </summary>
     public long? SizeLimit { get; set; }
 

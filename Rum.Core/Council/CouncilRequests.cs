@@ -1,7 +1,17 @@
 namespace Rum.Core.Council;
 
 /// <summary>A request to the council.</summary>
-internal abstract record CouncilRequest;
+internal abstract record CouncilRequest
+{
+    /// <summary>
+    /// The tenant to whose own programs and data the answer is limited. It is not encoded: the silo that receives the
+    /// request sets it, and does not forward that request.
+    /// </summary>
+    internal KeyOwner? Asker { get; init; }
+
+    /// <summary>Whether the answer may list a session or a segment.</summary>
+    internal bool Shows(ulong number) => Asker is not { } tenant || KeyOwner.Of(number) == tenant;
+}
 
 /// <summary>
 /// A command to be decided; all other requests only read. <see cref="Expire"/> is the council's own and doesn't travel.

@@ -8,7 +8,21 @@ internal sealed record Holdings(
     IReadOnlyList<HeldSegment> Segments,
     IReadOnlyList<HeldSession> Sessions,
     IReadOnlyList<TenantStatus> Quotas
-);
+)
+{
+    /// <summary>The part that is one tenant's.</summary>
+    public Holdings Of(KeyOwner tenant, IReadOnlyList<TenantStatus> quota)
+    {
+        HeldSegment[] own = [.. Segments.Where(it => KeyOwner.Of(it.Id.Value) == tenant)];
+        return new(
+            Capacity,
+            own.Sum(static it => it.Bytes),
+            own,
+            [.. Sessions.Where(it => KeyOwner.Of(it.Id.Value) == tenant)],
+            quota
+        );
+    }
+}
 
 /// <param name="Owner">The session of an anonymous segment; 0 for a named one.</param>
 /// <param name="Users">The sessions that have a named segment open, its writer first.</param>

@@ -27,3 +27,9 @@ internal sealed record SetQuota(string Tenant, Quota Limits) : Command;
 /// <param name="Limits">What it may have.</param>
 /// <param name="Used">What it has.</param>
 internal sealed record TenantStatus(string Tenant, Quota Limits, Quota Used);
+
+/// <summary>A silo asks for a tenant's quota. Answered by <see cref="QuotaAnswer"/>.</summary>
+internal sealed record GetQuota(KeyOwner Tenant) : CouncilRequest;
+
+internal sealed record QuotaAnswer(ulong Decree, ulong ViewDecree, Quota Limits, Quota Used)
+    : CouncilAnswer(RumError.None, "", Decree, ViewDecree);

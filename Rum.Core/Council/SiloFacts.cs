@@ -60,6 +60,9 @@ internal sealed record SiloNews(ulong TenantsDecree, SparseReservation Reservati
     public PlaneChoice? Plane { get; init; }
 
     public SiloOffer Offer { get; init; } = SiloOffer.Full;
+
+    /// <summary>The last log index that changed a grant or gave a segment a reader by one; null for none.</summary>
+    public ulong? ReadersDecree { get; init; }
 }
 
 /// <summary>What the council has reserved for a silo's sparse pages.</summary>

@@ -51,5 +51,11 @@ internal sealed record Absences(
     IReadOnlySet<ulong> NotVoting
 )
 {
+    /// <summary>How long a silo is unresponsive before its memory no longer counts in the totals.</summary>
+    public const int DeadAfterSeconds = 10;
+
+    /// <summary>The silos that have been unresponsive for that long.</summary>
+    public IReadOnlyList<SiloId> Dead { get; init; } = [];
+
     public static Absences None { get; } = new(new HashSet<SiloId>(), new HashSet<SiloId>(), new HashSet<ulong>());
 }

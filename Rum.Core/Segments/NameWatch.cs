@@ -8,7 +8,9 @@ internal readonly record struct WatchedName(UInt128 Key, KeyOwner Asker);
 /// <summary>What a name refers to. The default is a name without a segment.</summary>
 /// <param name="Version">The segment's number, which is never used again.</param>
 /// <param name="IsLost">Whether some of its pages are lost.</param>
-/// <param name="Refusal">Forbidden: it is another tenant's. InvalidArgument: several tenants use the name.</param>
+/// <param name="Refusal">
+/// Forbidden: it is another tenant's, or its grant was revoked. InvalidArgument: several tenants use the name.
+/// </param>
 internal readonly record struct NameState(ulong Version, long Size, bool IsLost, RumError Refusal = RumError.None);
 
 /// <summary>A name's state at a log index, which orders notices from different senders.</summary>

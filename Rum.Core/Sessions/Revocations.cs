@@ -1,8 +1,8 @@
 namespace Rum.Core.Council;
 
-// A named segment can be taken from a session whose lease has run out. Its program may only be paused, so the session
-// and its other memory stay. The segment's shards get new epochs, and the session gets no view with those epochs until
-// it has unmapped the segment. It therefore never reads a successor's pages beside its own cached ones.
+// A named segment can be taken from a session whose lease has run out, or that reads it by a grant. The session and its
+// other memory stay. The segment's shards get new epochs, and the session gets no view with those epochs until it has
+// unmapped the segment. It therefore never reads a successor's pages beside its own cached ones.
 
 /// <summary>Takes a named segment from its writer or from a reader. Only the leader proposes it.</summary>
 internal sealed record RevokeSegment(SessionId Holder, SegmentId Segment) : Command

@@ -113,7 +113,7 @@ internal sealed record GetSnapshotExtras(ulong Snapshot) : CouncilRequest;
 
 /// <summary>Answers <see cref="GetSnapshotExtras"/>.</summary>
 /// <param name="Unsaved">Segments that were partly recovered at the snapshot point; their pages are left out.</param>
-/// <param name="Tenants">The tenants' bindings, quotas and key generations.</param>
+/// <param name="Tenants">The tenants' bindings, quotas, key generations and grants.</param>
 internal sealed record SnapshotExtrasAnswer(
     ulong Decree,
     ulong ViewDecree,

@@ -117,7 +117,7 @@ internal sealed record SnapshotHeader(
 
 /// <summary>The fields that version 3 added to the header.</summary>
 /// <param name="Unsaved">Segments that were partly recovered at the snapshot point. They count as lost.</param>
-/// <param name="Tenants">The tenants' bindings, quotas and key generations; empty if there are none.</param>
+/// <param name="Tenants">The tenants' bindings, quotas, key generations and grants; empty if there are none.</param>
 internal sealed record SnapshotExtras(IReadOnlyList<SegmentId> Unsaved, byte[] Tenants)
 {
     public static SnapshotExtras None { get; } = new([], []);

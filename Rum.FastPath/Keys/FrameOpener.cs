@@ -80,8 +80,13 @@ internal sealed unsafe class FrameOpener(
         return SealFault.None;
     }
 
-    private static SealFault Authorize(in RxFrame frame) =>
-        FrameRights.Permit(frame.Owner, (FrameHeader*)frame.Header, frame.PayloadLength == 0 ? null : frame.Payload)
+    private SealFault Authorize(in RxFrame frame) =>
+        FrameRights.Permit(
+            frame.Owner,
+            (FrameHeader*)frame.Header,
+            frame.PayloadLength == 0 ? null : frame.Payload,
+            policy
+        )
             ? SealFault.None
             : SealFault.Forbidden;
 }

@@ -9,14 +9,15 @@ internal static unsafe class FrameRights
 {
     /// <summary>
     /// What silos say to each other is taken from nobody else, answers included; and no tenant speaks of another's
-    /// session or segment.
+    /// session or segment, except to read one that it has open by a grant.
     /// </summary>
-    public static bool Permit(KeyOwner owner, FrameHeader* header, byte* payload)
+    public static bool Permit(KeyOwner owner, FrameHeader* header, byte* payload, SealPolicy? policy = null)
     {
         if (owner.IsSilos)
             return true;
+        var segment = new SegmentId(((AnyRequest*)header)->Segment);
         if (
-            !owner.MayUse(new SegmentId(((AnyRequest*)header)->Segment))
+            !(owner.MayUse(segment) || (header->Type == FrameType.Read && policy?.Allows(new(owner, segment)) == true))
             || (
                 (header->Flags & FrameFlags.Clone) != 0
                 && !owner.MayUse(new SegmentId(((CloneRequest*)header)->SourceSegment))

@@ -1,3 +1,5 @@
+using Rum.Core.Council;
+
 namespace Rum.FastPath.Keys;
 
 /// <summary>
@@ -6,10 +8,14 @@ namespace Rum.FastPath.Keys;
 /// </summary>
 internal sealed class SealPolicy(ClusterKeys keys, SealRule rule)
 {
+    private const int MissEveryMs = 20;
+
     private volatile ClusterKeys _keys = keys;
     private volatile SealRule _rule = rule;
     private volatile TenantDirectory _tenants = TenantDirectory.ByHash;
-    private long _refusedAtMs;
+    private volatile HashSet<GrantedRead> _reads = [];
+    private long _refusedAtMs,
+        _nextMissMs;
 
     /// <summary>Raised by the thread that has set keys or rule.</summary>
     public event Action? Changed;
@@ -49,6 +55,9 @@ internal sealed class SealPolicy(ClusterKeys keys, SealRule rule)
     /// <summary>Of a silo: called by a driver's thread when a tenant without a number has proved its key.</summary>
     internal Action<string>? TenantArrived { get; set; }
 
+    /// <summary>Of a silo: called by a driver's thread for a read that it may be about to learn a grant for.</summary>
+    internal Action? GrantMissed { get; set; }
+
     /// <summary>Of a silo: who has not moved to the newest root key yet.</summary>
     internal OldKeyUsers OldKeyUsers { get; } = new();
 
@@ -58,6 +67,21 @@ internal sealed class SealPolicy(ClusterKeys keys, SealRule rule)
     /// <summary>Whether the root key and the tenant key behind a frame key are still valid.</summary>
     internal bool Accepts(FrameKey key) =>
         !Keys.HasRetired(key.Root) && (key.Tenant is null || Tenants.Confirms(key.Tenant));
+
+    /// <summary>Of a silo: whose reads it serves besides the owners'.</summary>
+    internal void Allow(IEnumerable<GrantedRead> reads) => _reads = [.. reads];
+
+    internal bool Allows(GrantedRead read)
+    {
+        if (_reads.Contains(read))
+            return true;
+        if (Environment.TickCount64 >= Volatile.Read(ref _nextMissMs))
+        {
+            Volatile.Write(ref _nextMissMs, Environment.TickCount64 + MissEveryMs);
+            GrantMissed?.Invoke();
+        }
+        return false;
+    }
 
     internal void NoteRefusal() => Volatile.Write(ref _refusedAtMs, Environment.TickCount64);
 }

@@ -229,7 +229,8 @@ internal sealed partial class SegmentGrain(
         (GrainReply reply, Result? result) = await council.DecideAsync(mark, command);
         if (result?.Error == RumError.None && command is Allocate or Resize or Free or PublishDraft)
             _watchers?.Refresh();
-        if (result is SegmentResult { Error: RumError.None } opened)
+        // The address of a grant is not the segment's own name.
+        if (result is SegmentResult { Error: RumError.None } opened && KeyOwner.Of(mark.Session).MayUse(opened.Segment))
             Stay(opened.Segment, opened.Key, opened.FirstShard);
         return GrainCouncil.ReplyOf(reply, result);
     }

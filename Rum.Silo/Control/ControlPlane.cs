@@ -143,7 +143,7 @@ internal sealed class ControlPlane : IControlSink, ISeatHolder, IDisposable
             case Route.Grain:
                 BypassGrains(request, message);
                 break;
-            case Route.Forward when _voter is null && _plane.Carrier is not null:
+            case Route.Forward when message.Asker is null && _voter is null && _plane.Carrier is not null:
                 _ = AnswerSlowlyAsync(request, () => _started.Council.AskAsync(message, _stop.Token));
                 break;
             default:
@@ -266,6 +266,5 @@ internal sealed class ControlPlane : IControlSink, ISeatHolder, IDisposable
     private void Refuse(ControlRequest request, RumError error, string message) =>
         Answer(request, new CouncilAnswer(error, message, 0, 0));
 
-    private void Answer(ControlRequest request, CouncilAnswer answer) =>
-        _started.Answers.Send(request, Rights.For(request.Owner, answer));
+    private void Answer(ControlRequest request, CouncilAnswer answer) => _started.Answers.Send(request, answer);
 }

@@ -19,32 +19,24 @@ internal static class Rights
         string name = ((request as CommandRequest)?.Command ?? message).GetType().Name;
         if (row.Access <= Access.Silo)
             return $"{name} is only for silos: it needs the cluster's root key.";
-        if (!sender.IsTenant || row.Access == Access.Tenant || row.IsOpenTo(sender, message))
+        if (!sender.IsTenant || row.Access >= Access.Own || row.IsOpenTo(sender, message))
             return null;
         if (row.Access == Access.Session && row.SessionOf(message) is { Value: not 0 } session)
             return sender.MaySpeakFor(session) ? null : $"{session} belongs to another tenant.";
-        return $"{name} is only for operators, and this is a tenant key. "
-            + "Generate an operator key with: rum key operator";
+        return message is Free or SetCopies
+            ? "a tenant can change only the segments that it owns. Ask the owner or an operator."
+            : $"{name} is only for operators, and this is a tenant key. "
+                + "Generate an operator key with: rum key operator";
     }
 
-    /// <summary>Limits an allowed request to its sender: a tenant owns the sessions that it opens.</summary>
+    /// <summary>Limits an allowed request to its sender: a tenant acts as itself, and sees only its own.</summary>
     public static CouncilRequest As(KeyOwner sender, CouncilRequest request) =>
         request switch
         {
-            CommandRequest { Command: OpenSession open } command when sender.IsTenant => command with
-            {
-                Command = open with { Owner = sender },
-            },
-            ShowSegment show when !sender.MaySeeNameOf(show.Segment) => show with { WithTags = false },
+            _ when !sender.IsTenant => request,
+            CommandRequest { Command: OpenSession open } it => it with { Command = open with { Owner = sender } },
+            CommandRequest { Command: SetGrant grant } it => it with { Command = grant with { Owner = sender } },
+            _ when RequestRows.Find(request).Row.Access == Access.Own => request with { Asker = sender },
             _ => request,
         };
-
-    /// <summary>Removes from an answer what its receiver must not see: other tenants' lost segments.</summary>
-    public static CouncilAnswer For(KeyOwner receiver, CouncilAnswer answer) =>
-        receiver.IsTenant && answer is StatusAnswer { Status: { Details.Recovery: not null } status } it
-            ? it with
-            {
-                Status = status with { Details = status.Details with { Recovery = null } },
-            }
-            : answer;
 }

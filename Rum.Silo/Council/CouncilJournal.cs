@@ -110,8 +110,7 @@ internal sealed class CouncilJournal(TimeProvider time)
         Add(
             0,
             "session",
-            $"session {session.Value} is unresponsive: its anonymous memory is kept until the capacity "
-                + $"is needed or the grace period ends"
+            $"session {session.Value} is unresponsive: its anonymous memory is kept until the grace period ends"
         );
 
     /// <summary>A silent silo that is heard.</summary>

@@ -64,8 +64,9 @@ internal sealed partial class Leadership
             case GetUsage usage:
                 Usage.Answer(usage, asked.Answer);
                 return;
-            case ListSilent:
-                asked.Answer(_sessions.ListSilent());
+            case ListSilent list:
+                SilentAnswer all = _sessions.ListSilent();
+                asked.Answer(all with { Sessions = [.. all.Sessions.Where(it => list.Shows(it.Session.Value))] });
                 return;
         }
         CouncilAnswer answer = machine.Query(asked.Request);
@@ -79,34 +80,36 @@ internal sealed partial class Leadership
             SessionId session = asked.Request is GetView get ? get.Session : ((Heartbeat)asked.Request).Session;
             answer = answer with { Message = ends.WhyEnded(session, answer.Message) };
         }
-        asked.Answer(answer is StatusAnswer status ? AddKnowledge(status, (Describe)asked.Request) : answer);
+        if (answer is StatusAnswer status)
+        {
+            ClusterStatus whole = AddKnowledge(status.Status, (Describe)asked.Request);
+            answer = status with
+            {
+                Status = asked.Request.Asker is { } tenant ? machine.LimitTo(tenant, whole) : whole,
+            };
+        }
+        asked.Answer(answer);
     }
 
-    private StatusAnswer AddKnowledge(StatusAnswer answer, Describe request)
+    private ClusterStatus AddKnowledge(ClusterStatus status, Describe request)
     {
         long now = seat.NowNs,
             observed = signs.ObservedNs;
-        return answer with
+        return status with
         {
-            Status = answer.Status with
-            {
-                Members =
-                [
-                    .. answer.Status.Members.Select(member => member with { SilentMs = SilentMs(member.Member) }),
-                ],
-                Council = [.. _plan.Followers().Select(one => Describe(one, now))],
-                Details = request.WithDetails
-                    ? new ClusterDetails(seat.Machine.Level)
-                    {
-                        Silos = _versions.OfMembers(),
-                        Slow = signs.Slow(seat.Machine.View.Members),
-                        Offers = seat.Machine.ReducedOffers,
-                        Plane = seat.Machine.Plane,
-                        Risks = seat.Machine.AssessLosses(FindAbsences()),
-                        Recovery = Recovery.Describe() with { SnapshotProblems = seat.Machine.SnapshotProblems() },
-                    }
-                    : ClusterDetails.None,
-            },
+            Members = [.. status.Members.Select(member => member with { SilentMs = SilentMs(member.Member) })],
+            Council = [.. _plan.Followers().Select(one => Describe(one, now))],
+            Details = request.WithDetails
+                ? new ClusterDetails(seat.Machine.Level)
+                {
+                    Silos = _versions.OfMembers(),
+                    Slow = signs.Slow(seat.Machine.View.Members),
+                    Offers = seat.Machine.ReducedOffers,
+                    Plane = seat.Machine.Plane,
+                    Risks = seat.Machine.AssessLosses(FindAbsences()),
+                    Recovery = Recovery.Describe() with { SnapshotProblems = seat.Machine.SnapshotProblems() },
+                }
+                : ClusterDetails.None,
         };
 
         long SilentMs(Member member) => (_silos.SilentNs(member, observed) + 999_999) / 1_000_000;
@@ -121,7 +124,15 @@ internal sealed partial class Leadership
             members.Where(it => _silos.SilentNs(it, observed) > 0).Select(static it => it.Id).ToHashSet(),
             members.Where(it => _versions.IsStopping(it.Incarnation)).Select(static it => it.Id).ToHashSet(),
             _plan.Followers().Where(it => !Describe(it, now).IsVoting).Select(static it => it.Seat).ToHashSet()
-        );
+        )
+        {
+            Dead =
+            [
+                .. from it in members
+                where _silos.SilentNs(it, observed) >= Absences.DeadAfterSeconds * 1e9
+                select it.Id,
+            ],
+        };
     }
 
     private MissingSilos FindMissing()

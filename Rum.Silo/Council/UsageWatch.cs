@@ -70,7 +70,13 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
             ForgetReports();
         if (!_reports.TryGetValue(request, out Task<byte[]>? report) && _reports.Count < WaitingMax)
         {
-            Task<UsageReport> made = ReportAsync(_last, _survey, _reading, request);
+            Task<UsageReport> made = ReportAsync(
+                _last,
+                _survey,
+                _reading,
+                request,
+                seat.Machine.QuotaOf(request.Asker ?? default)
+            );
             _last = made;
             _reports[request] = report = CompleteAsync(made, grains);
         }
@@ -89,10 +95,13 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
         Task before,
         UsageSurvey survey,
         Task<IReadOnlyDictionary<SessionId, WatchedProgram>>? reading,
-        GetUsage request
+        GetUsage request,
+        IReadOnlyList<TenantStatus> quota
     )
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
+        if (request.Asker is { } tenant)
+            survey = survey.Of(tenant, quota);
         return survey.Report(request, reading is null ? null : await reading.ConfigureAwait(false));
     }
 
@@ -129,7 +138,12 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
         ForgetFormerSilos();
         seat.Surveyed?.Invoke();
         Dictionary<SiloId, SiloFacts> facts = versions.OfMembers();
-        return new UsageSurvey(seat.Machine.Holdings.All(absences().Unresponsive), nowNs)
+        Absences absent = absences();
+        Member[] living = [.. Members.Where(it => it.State != MemberState.Silent && !absent.Dead.Contains(it.Id))];
+        return new UsageSurvey(
+            seat.Machine.Holdings.All(absent.Unresponsive, living.Select(static it => it.Id).ToHashSet()),
+            nowNs
+        )
         {
             Tracks = new(_tracks),
             Unresponsive = leases
@@ -137,10 +151,11 @@ internal sealed class UsageWatch(SeatState seat, SessionLeases leases, SiloVersi
                 .Sessions.ToDictionary(static it => it.Session, it => leases.StandingOf(it.Session)),
             GrainsHost = seat.SessionsAreWatched(),
             Sparse = _sparse
-                .Values.SelectMany(static it => it.Segments)
+                .Values.IntersectBy(living.Select(static it => it.Incarnation), static it => it.Silo)
+                .SelectMany(static it => it.Segments)
                 .AggregateBy(static it => it.Segment, 0L, static (sum, it) => sum + it.Bytes)
                 .ToDictionary(),
-            SparseBytes = Members.Sum(it => facts.GetValueOrDefault(it.Id)?.SparseBytes ?? 0),
+            SparseBytes = living.Sum(it => facts.GetValueOrDefault(it.Id)?.SparseBytes ?? 0),
             Partitions = new(_partitions),
             Events = seat.Journal.Named.ToArray(),
         };

@@ -155,7 +155,7 @@ internal sealed record SiloReport(
     internal bool IsMarkedDead { get; init; }
 
     /// <summary>The council never marks a silo dead whose shards have no other copies, so time counts too.</summary>
-    internal bool IsDead => IsMarkedDead || SilentSeconds >= 10;
+    internal bool IsDead => IsMarkedDead || SilentSeconds >= Core.Council.Absences.DeadAfterSeconds;
 }
 
 /// <summary>What /health says: this silo, and which others the council doesn't hear.</summary>

@@ -70,12 +70,14 @@ internal sealed class CloneLifecycle(
         return segmentLifecycle.Opened(clone, clone.Token);
     }
 
-    private Refusal? CheckSource(BeginClone begin, out SegmentRecord source) =>
-        segments.TryGetValue(begin.Source.Value, out source!)
-        && source.IsPublished
-        && source.Readers.Contains(begin.Session.Value)
-            ? null
+    private Refusal? CheckSource(BeginClone begin, out SegmentRecord source)
+    {
+        bool reads =
+            segments.TryGetValue(begin.Source.Value, out source!) && source.Readers.Contains(begin.Session.Value);
+        return reads && source.Grantees.Contains(begin.Session) ? SegmentLifecycle.OnlyToRead
+            : reads && source.IsPublished ? null
             : segmentLifecycle.CheckWriter(begin.Session, begin.Source, out source);
+    }
 
     private Refusal? FindLoss(SegmentRecord segment, SessionId asker)
     {

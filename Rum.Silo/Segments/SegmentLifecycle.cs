@@ -8,7 +8,9 @@ internal sealed class SegmentLifecycle(
     DecreeCounter decrees,
     SegmentTable segments,
     SessionTable sessions,
+    GrantTable grants,
     DropQueues drops,
+    ShardTable shards,
     Ledger ledger,
     AllocationMoves moves,
     SegmentPlacement placement,
@@ -41,15 +43,26 @@ internal sealed class SegmentLifecycle(
     {
         SessionId session = open.Session;
         KeyOwner asker = KeyOwner.Of(session.Value);
-        if (segments.Names.Find(open.Key, asker) is not { } segment)
+        SegmentRecord? own = segments.Names.Find(open.Key, asker);
+        (Grant Grant, SegmentRecord? Segment)? granted = own is null ? grants.Resolve(open.Key, asker) : null;
+        if (granted?.Grant is { } grant && CheckGranted(grant, open) is { } refusal)
+            return decrees.Refuse(refusal);
+        if ((own ?? granted?.Segment) is not { } segment)
             return decrees.Refuse(restores.Missing(open.Key, asker, open.Tag));
-        if (!asker.MayUse(segment.Id))
+        if (granted is null && !asker.MayUse(segment.Id))
             return decrees.Refuse(OfAnother(open.Key, open.Tag));
         if (segments.IsBlocked(segment))
             return decrees.Refuse(
                 RumError.Pending,
                 $"{ReleasedWording.WaitPrefix}{segment.TitleFor(session)} is only partly loaded"
             );
+        if (granted is not null)
+        {
+            grants.Lend(segment, session);
+            sessions[session.Value].Segments.Add(segment.Id.Value);
+            // The reader knows it by the grant's address, and may have a segment with the owner's key.
+            return Opened(segment, token: 0) with { Key = open.Key };
+        }
         if (open.Mode == OpenMode.Write && segment.IsPublished)
             return decrees.Refuse(
                 RumError.ReadOnly,
@@ -79,7 +92,7 @@ internal sealed class SegmentLifecycle(
     public Result Execute(Close close)
     {
         sessions[close.Session.Value].Revoked.Remove(close.Segment.Value);
-        if (!segments.TryGetValue(close.Segment.Value, out SegmentRecord? segment))
+        if (!segments.TryGetValue(close.Segment.Value, out SegmentRecord? segment) || IsHidden(segment, close.Session))
             return decrees.Done();
         if (segment.IsAnonymous)
             return decrees.Refuse(
@@ -171,6 +184,7 @@ internal sealed class SegmentLifecycle(
             if (
                 !segments.TryGetValue(free.Segment.Value, out segment)
                 || (segment.IsAnonymous && segment.Owner != free.Session)
+                || IsHidden(segment, free.Session)
             )
             {
                 return decrees.Refuse(RumError.NotFound, $"{free.Segment} does not exist or is not this session's.");
@@ -178,8 +192,12 @@ internal sealed class SegmentLifecycle(
         }
         else if (free.Key == UInt128.Zero || (segment = segments.Names.Find(free.Key, asker)) is null)
         {
-            return decrees.Refuse(restores.Missing(free.Key, asker));
+            return decrees.Refuse(
+                grants.Resolve(free.Key, asker)?.Segment is null ? restores.Missing(free.Key, asker) : OnlyToRead
+            );
         }
+        if (segment.Grantees.Contains(free.Session))
+            return decrees.Refuse(OnlyToRead);
         if (segment.IsBeingRestored)
             return decrees.Refuse(restores.Missing(segment.Key, segment.Name.Tenant));
         if (!asker.MayUse(segment.Id))
@@ -201,6 +219,7 @@ internal sealed class SegmentLifecycle(
             return decrees.Done();
         }
 
+        TakeFromGrantees(segment);
         foreach (ulong reader in segment.Readers)
             sessions[reader].Segments.Remove(segment.Id.Value);
         if (free.Session.Value != 0)
@@ -240,6 +259,7 @@ internal sealed class SegmentLifecycle(
         bool everywhere = segment.Readers.Count > 0 || recoveries.Job?.Entries.ContainsKey(segment.Id.Value) == true;
         ledger.UnchargeAll(segment, everywhere);
         segments.Remove(segment);
+        grants.Forget(segment);
         quotas.Book(segment, freed: true);
         siloLifecycle.LeaveWhenDrained();
     }
@@ -260,6 +280,23 @@ internal sealed class SegmentLifecycle(
         if (segment is { IsSuperseded: true, Readers.Count: 0 })
             Destroy(segment);
     }
+
+    /// <summary>Takes a segment from a session that has it open; see <see cref="RevokedAnswer"/>.</summary>
+    public void Take(SegmentRecord segment, SessionId holder)
+    {
+        SessionRecord session = sessions[holder.Value];
+        session.Segments.Remove(segment.Id.Value);
+        session.Revoked[segment.Id.Value] = decrees.Current;
+        shards.RaiseEpochs([segment]);
+        decrees.ViewChanged();
+        Release(segment, holder);
+    }
+
+    public void TakeFromGrantees(SegmentRecord segment) =>
+        Array.ForEach([.. segment.Grantees], reader => Take(segment, reader));
+
+    public static Refusal OnlyToRead =>
+        new(RumError.Forbidden, "it is granted only for reading. Copy its bytes to change them, or ask its owner.");
 
     public static Refusal Exists(SegmentRecord existing, SegmentTag? asked) =>
         new(
@@ -305,7 +342,29 @@ internal sealed class SegmentLifecycle(
             segment.Flags & ~SegmentFlags.FollowsCluster
         );
 
-    private static Refusal OfAnother(UInt128 key, SegmentTag? asked = null) =>
+    // A tenant that guesses a number learns nothing, except of the names that RUM 0.1 stored for another tenant.
+    private static bool IsHidden(SegmentRecord segment, SessionId asker) =>
+        !KeyOwner.Of(asker.Value).MayUse(segment.Id)
+        && !segment.Readers.Contains(asker.Value)
+        && (segment.Name.Tenant.IsTenant || KeyOwner.OfSegment(segment.Id) == KeyOwner.Operators);
+
+    private Refusal? CheckGranted(Grant grant, Open open) =>
+        !grant.IsActive
+            ? new Refusal(
+                RumError.Forbidden,
+                $"the grant of '{UserText.Printable(grant.Address)}' was revoked. Ask its owner to grant it again."
+            )
+        : open.Mode == OpenMode.Write
+            ? new Refusal(
+                RumError.ReadOnly,
+                $"{open.Tag?.Title ?? "the segment"} is granted only for reading. Open it read-only."
+            )
+        // Nothing else could make such a program let go of it.
+        : !SessionNonce.IsRevocable(sessions[open.Session.Value].Nonce)
+            ? new Refusal(RumError.Incompatible, "reading granted data needs the library of RUM 0.5. Upgrade it.")
+        : null;
+
+    public static Refusal OfAnother(UInt128 key, SegmentTag? asked = null) =>
         new(
             RumError.Forbidden,
             $"{asked?.Title ?? $"the segment with key {new SegmentKey(key)}"} is another tenant's. "

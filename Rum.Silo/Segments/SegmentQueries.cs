@@ -9,12 +9,17 @@ internal sealed class SegmentQueries(
     TenantTable tenants,
     SegmentTable segments,
     SessionTable sessions,
+    GrantTable grants,
     ShardTable shards,
     RestoreState restores
 )
 {
     public SegmentsAnswer List(ListSegments list) =>
-        List(Candidates(list), Math.Clamp(list.Max, 1, CouncilLimits.ListMax), list.WithTags);
+        List(
+            Candidates(list).Where(it => list.Shows(it.Id.Value)),
+            Math.Clamp(list.Max, 1, CouncilLimits.ListMax),
+            list.WithTags
+        );
 
     public CouncilAnswer List(ListNames list)
     {
@@ -63,23 +68,24 @@ internal sealed class SegmentQueries(
         new(
             decrees.Current,
             decrees.ViewDecree,
-            Math.Max(segments.NamedDecree, decrees.ViewDecree),
-            [.. get.Names.Select(StateOf)]
+            Math.Max(Math.Max(segments.NamedDecree, grants.ChangedIn), decrees.ViewDecree),
+            [.. get.Names.Select(name => StateOf(name))]
         );
 
     public SegmentAnswer Show(ShowSegment show)
     {
-        KeyOwner asker = KeyOwner.Of(show.Segment.Value);
-        SegmentRecord? segment =
-            show.Key != UInt128.Zero
-                ? segments.Names.Find(show.Key, asker)
-                : segments.GetValueOrDefault(show.Segment.Value);
-        if (segment is null)
+        KeyOwner asker = show.Asker ?? KeyOwner.Of(show.Segment.Value),
+            viewer = show.Asker ?? default;
+        bool byKey = show.Key != UInt128.Zero;
+        SegmentRecord? segment = byKey
+            ? segments.Names.Find(show.Key, asker) ?? grants.Resolve(show.Key, asker)?.Segment
+            : segments.GetValueOrDefault(show.Segment.Value);
+        if (segment is null || !(viewer.MayUse(segment.Id) || grants.Covers(segment, viewer)))
         {
             Refusal why =
-                show.Key != UInt128.Zero
-                    ? restores.Missing(show.Key, asker)
-                    : new Refusal(RumError.NotFound, $"{show.Segment} does not exist.");
+                !byKey ? new Refusal(RumError.NotFound, $"{show.Segment} does not exist.")
+                : segment is null ? restores.Missing(show.Key, asker)
+                : SegmentLifecycle.OfAnother(show.Key);
             return new SegmentAnswer(
                 why.Error,
                 why.Message + " rum segment list shows all segments.",
@@ -113,7 +119,7 @@ internal sealed class SegmentQueries(
             decrees.Current,
             decrees.ViewDecree,
             new SegmentDetails(
-                Info(segment, show.WithTags),
+                Info(segment, show.WithTags && (byKey || viewer.MaySeeNameOf(segment.Id))),
                 segment.Token,
                 segment.FirstShard,
                 [
@@ -166,10 +172,18 @@ internal sealed class SegmentQueries(
         segments.Names.Find(name.Key, name.Asker) switch
         {
             null when segments.Names.IsAmbiguous(name.Key, name.Asker) => new() { Refusal = RumError.InvalidArgument },
-            null => default,
+            null => grants.Resolve(name.Key, name.Asker) switch
+            {
+                { Grant.IsActive: false } => new() { Refusal = RumError.Forbidden },
+                { Segment: { } granted } => StateOf(granted),
+                _ => default,
+            },
             var it when !name.Asker.MayUse(it.Id) => new() { Refusal = RumError.Forbidden },
-            var it => new(it.Id.Value, it.Size, HealthQuery.HasLostPages(it, segments, shards)),
+            var it => StateOf(it),
         };
+
+    private NameState StateOf(SegmentRecord it) =>
+        new(it.Id.Value, it.Size, HealthQuery.HasLostPages(it, segments, shards));
 
     private SegmentInfo Info(SegmentRecord segment, bool withTag) =>
         withTag

@@ -66,6 +66,12 @@ internal sealed class SegmentRecord
     /// <summary>Whether it is found by its key: named, and neither being restored nor superseded.</summary>
     public bool IsNamed => !IsAnonymous && Owner.Value == 0 && !IsSuperseded;
 
+    /// <summary>The readers that have it open by a grant.</summary>
+    public IEnumerable<SessionId> Grantees =>
+        from reader in Readers
+        where !KeyOwner.Of(reader).MayUse(Id)
+        select new SessionId(reader);
+
     public SegmentName Name => SegmentName.Of(Key, KeyOwner.Of(Id.Value), Flags);
 
     /// <summary>For messages to operators, and to programs that know its key.</summary>

@@ -13,14 +13,14 @@ internal sealed class HolderQueries(
 {
     /// <summary>
     /// The sessions for which a command is refused, or gives less than it could: the writer of its segment, and the
-    /// readers of one that is to be freed.
+    /// readers of one that is to be freed. A grantee is never in the way.
     /// </summary>
     public IReadOnlyList<SessionId> HoldersAgainst(Command command)
     {
         if (Contested(command) is not { } segment)
             return [];
         IEnumerable<SessionId> readers =
-            command is Free ? segment.Readers.Select(static reader => new SessionId(reader)) : [];
+            command is Free ? segment.Readers.Select(static it => new SessionId(it)).Except(segment.Grantees) : [];
         return [.. readers.Append(segment.Writer).Where(holder => holder.Value != 0 && holder != command.Speaker)];
     }
 

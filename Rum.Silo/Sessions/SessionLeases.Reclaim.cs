@@ -98,5 +98,5 @@ internal sealed partial class SessionLeases
         ends.Note(session, $"its program sent no heartbeat for {time}, and {why}. Its anonymous memory was freed.");
     }
 
-    private static string Name(SessionId session) => session.Value == 0 ? "an operator" : session.ToString();
+    private static string Name(SessionId session) => session.Value == 0 ? "a command" : session.ToString();
 }

@@ -60,15 +60,11 @@ internal sealed class SessionLifecycle(
     public Result Execute(RevokeSegment revoke)
     {
         if (
-            !sessions.TryGetValue(revoke.Holder.Value, out SessionRecord? session)
-            || segments.GetValueOrDefault(revoke.Segment.Value) is not { IsNamed: true } segment
-            || !session.Segments.Remove(segment.Id.Value)
+            sessions.TryGetValue(revoke.Holder.Value, out SessionRecord? session)
+            && segments.GetValueOrDefault(revoke.Segment.Value) is { IsNamed: true } segment
+            && session.Segments.Contains(segment.Id.Value)
         )
-            return decrees.Done();
-        session.Revoked[segment.Id.Value] = decrees.Current;
-        shards.RaiseEpochs([segment]);
-        decrees.ViewChanged();
-        segmentLifecycle.Release(segment, session.Id);
+            segmentLifecycle.Take(segment, session.Id);
         return decrees.Done();
     }
 

@@ -94,7 +94,7 @@ internal sealed class SessionTable(DecreeCounter decrees, SegmentTable segments)
         int max = Math.Clamp(list.Max, 1, CouncilLimits.ListMax);
         var found = new List<SessionInfo>();
         bool more = false;
-        foreach ((_, SessionRecord session) in _sessions.After(list.After.Value))
+        foreach ((_, SessionRecord session) in _sessions.After(list.After.Value).Where(it => list.Shows(it.Number)))
         {
             if (more = found.Count == max)
                 break;

@@ -63,8 +63,14 @@ internal sealed class CopyChanges(
     }
 
     /// <inheritdoc cref="ClusterStatus.CopiesObstacle"/>
-    public string FindObstacle() =>
-        Goal is { } copies ? Check([.. Lagging(copies).SelectMany(static it => it)], copies)?.Message ?? "" : "";
+    public string FindObstacle(Describe asked) =>
+        Goal is { } copies
+            ? Check(
+                [.. Lagging(copies).SelectMany(static it => it).Where(it => asked.Shows(it.Id.Value))],
+                copies
+            )?.Message
+                ?? ""
+            : "";
 
     // The number that data which follows the cluster should have, if not all of it has.
     private byte? Goal =>
@@ -79,7 +85,7 @@ internal sealed class CopyChanges(
     private static bool MayChange(SessionId session, SegmentRecord segment) =>
         session.Value == 0
         || segment.Writer == session
-        || (segment.Readers.Contains(session.Value) && !segment.IsPublished);
+        || (segment.Readers.Contains(session.Value) && !segment.IsPublished && !segment.Grantees.Contains(session));
 
     private IEnumerable<IGrouping<KeyOwner, SegmentRecord>> Lagging(byte copies) =>
         ByOwner(segments.Values.Where(it => it.FollowsCluster && it.Copies < copies));

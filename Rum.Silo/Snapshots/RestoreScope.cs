@@ -56,6 +56,30 @@ internal sealed record RestoreScope(IReadOnlyList<string> Segments, string? Tena
             .ToDictionary(static it => it.Number);
     }
 
+    /// <summary>The grants of the names that are restored, and in a whole restore all revocations.</summary>
+    public Grant[] GrantsOf(SnapshotHeader header)
+    {
+        (TenantEntry[] tenants, IReadOnlyList<Grant> grants) = ReadTenants(header);
+        if (NewName is not null || grants.Count == 0)
+            return [];
+        Dictionary<string, KeyOwner> numbers = tenants.ToDictionary(static it => it.Name, static it => it.Number);
+        numbers[""] = KeyOwner.Operators;
+        HashSet<(KeyOwner, UInt128)> restored =
+        [
+            .. SegmentsOf(header).Select(it => (KeyOwner.OfSegment(it.Id), it.Key)),
+        ];
+        return
+        [
+            .. from it in grants
+            where
+                !(it.IsActive || IsPartial)
+                || (numbers.TryGetValue(it.Owner, out KeyOwner owner) && IsRestored(owner, it.Name))
+            select it,
+        ];
+
+        bool IsRestored(KeyOwner owner, string name) => Grant.KeysOf(name).Any(key => restored.Contains((owner, key)));
+    }
+
     /// <summary>A selected segment with the key and the namespace that it gets.</summary>
     public SnapshotSegment Rename(SnapshotSegment segment)
     {
@@ -90,9 +114,11 @@ internal sealed record RestoreScope(IReadOnlyList<string> Segments, string? Tena
 
     public static KeyOwner HashOf(string tenant) => KeyOwner.OfTenant(Encoding.UTF8.GetBytes(tenant));
 
-    private static TenantEntry[] AllTenants(SnapshotHeader header) =>
-        TenantCodec.TryReadExport(header.Extras?.Tenants ?? [], out TenantEntry[]? tenants)
-            ? tenants
+    private static TenantEntry[] AllTenants(SnapshotHeader header) => ReadTenants(header).Tenants;
+
+    private static (TenantEntry[] Tenants, IReadOnlyList<Grant> Grants) ReadTenants(SnapshotHeader header) =>
+        TenantCodec.TryReadExport(header.Extras?.Tenants ?? [], out TenantEntry[]? tenants, out var grants)
+            ? (tenants, grants)
             : throw new IOException("a later version of RUM wrote the tenants of this snapshot; upgrade rum first");
 
     private TenantEntry? FindTenant(SnapshotHeader header)

@@ -92,6 +92,9 @@ internal sealed partial class Restorer
             if (!source.VerifiesFirst)
                 await _tenants.ApplyAsync(token);
             await _session.CommitAsync(_made.Count > 0 ? _made.Values.First().Handle.Segment : null);
+            // Only now, because until the commit the names may refer to other data.
+            foreach (Grant[] grants in Scope.GrantsOf(source.Header).Chunk(ImportGrants.GrantsMax))
+                await _session.DecideAsync(new ImportGrants(grants), CancellationToken.None);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

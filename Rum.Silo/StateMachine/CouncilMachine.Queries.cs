@@ -146,9 +146,9 @@ internal sealed partial class CouncilMachine
                     : _decrees.Answer(RumError.StaleView, SiloTable.Replaced(beat.Silo));
             case NoteProgram or NoteSparse or NoteMaps:
                 return _decrees.Answer(RumError.None, "");
-            case Describe:
+            case Describe describe:
                 ClusterStatus status = _status.Describe(ClusterId, Generation);
-                status = status with { CopiesObstacle = _copyChanges.FindObstacle() };
+                status = status with { CopiesObstacle = _copyChanges.FindObstacle(describe) };
                 return new StatusAnswer(RumError.None, "", Decree, ViewDecree, status);
             case ListSegments list:
                 return _segmentQueries.List(list);
@@ -169,8 +169,14 @@ internal sealed partial class CouncilMachine
                     Decree,
                     ViewDecree,
                     _tenants.ChangedIn,
-                    _tenantLifecycle.List()
+                    [.. _tenantLifecycle.List().Where(it => it.Number == (request.Asker ?? it.Number))]
                 );
+            case GetQuota get:
+                return new QuotaAnswer(Decree, ViewDecree, _quotas.LimitsOf(get.Tenant), _quotas.UseOf(get.Tenant));
+            case ListGrants list:
+                return _grantLifecycle.List(list);
+            case GetReaders:
+                return _grantLifecycle.ListReaders();
             case ReadMembership:
                 return _plane.ReadRows();
             case ListGateways:
@@ -215,6 +221,13 @@ internal sealed partial class CouncilMachine
     /// <inheritdoc cref="TenantQuotas.IsOverQuota"/>
     public bool IsOverQuota(Command command) => _quotas.IsOverQuota(command);
 
+    /// <inheritdoc cref="TenantQuotas.StatusOf"/>
+    public IReadOnlyList<TenantStatus> QuotaOf(KeyOwner tenant) => _quotas.StatusOf(tenant);
+
+    /// <inheritdoc cref="TenantView.Of"/>
+    public ClusterStatus LimitTo(KeyOwner tenant, ClusterStatus status) =>
+        TenantView.Of(status, _tenants.Find(tenant)?.Name, _quotas.UseOf(tenant), QuotaOf(tenant));
+
     /// <inheritdoc cref="TenantQuotas.PayerOf"/>
     public static KeyOwner PayerOf(Command command) => TenantQuotas.PayerOf(command);
 
@@ -223,7 +236,9 @@ internal sealed partial class CouncilMachine
 
     /// <inheritdoc cref="HolderQueries.Objection"/>
     public Result? Objection(Command command) =>
-        command is RelieveSilo relieve ? _relief.Objection(relieve) : _holders.Objection(command);
+        command is RelieveSilo relieve
+            ? _relief.Objection(relieve)
+            : _holders.Objection(command) ?? _grantLifecycle.Objection(command);
 
     /// <summary>Why a silo must not stop now, given what the leader knows; null if it may.</summary>
     internal Result? Objection(PermitStop ask, Absences absent) => _stops.Objection(ask, absent);
@@ -290,5 +305,6 @@ internal sealed partial class CouncilMachine
         {
             Plane = Plane,
             Offer = silo.Offer,
+            ReadersDecree = _grants.ChangedIn == 0 ? null : _grants.ChangedIn,
         };
 }

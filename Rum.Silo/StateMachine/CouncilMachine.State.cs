@@ -94,6 +94,7 @@ internal sealed partial class CouncilMachine
                 _segments.WriteOrigins(ref to);
                 _handovers.Write(ref to);
                 to.Bool(_policy.KeepsPrivate);
+                _grants.Write(ref to);
             }
         }
         _restores.Write(ref to);
@@ -141,8 +142,8 @@ internal sealed partial class CouncilMachine
             _shards.Adopt(i, later.Shards[i]);
     }
 
-    /// <summary>Tenant numbers, key generations and quotas for a snapshot; empty if there are none.</summary>
-    internal byte[] ExportTenants() => TenantCodec.Export(_tenantLifecycle.List());
+    /// <summary>Tenant numbers, key generations, quotas and grants for a snapshot; empty if there are none.</summary>
+    internal byte[] ExportTenants() => TenantCodec.Export(_tenantLifecycle.List(), [.. _grants.Values]);
 
     internal void MembersChanged() => _shards.MembersChanged();
 
@@ -179,7 +180,8 @@ internal sealed partial class CouncilMachine
         && (Level < FeatureLevel.V03 || (Pause.Read(ref from) && _upkeep.Read(ref from)))
         && (Level < FeatureLevel.V03 || (_segments.ReadTags(ref from) && _snapshots.ReadTags(ref from)))
         && (Level < FeatureLevel.V05 || (_sessions.ReadRevoked(ref from) && _segments.ReadOrigins(ref from)))
-        && (Level < FeatureLevel.V05 || (_handovers.Read(ref from) && _policy.ReadPrivacy(ref from)));
+        && (Level < FeatureLevel.V05 || (_handovers.Read(ref from) && _policy.ReadPrivacy(ref from)))
+        && (Level < FeatureLevel.V05 || _grants.Read(ref from));
 
     // Computes what wasn't written; false when the tables contradict each other.
     private bool Rebuild()

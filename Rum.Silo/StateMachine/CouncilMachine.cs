@@ -41,6 +41,7 @@ internal sealed partial class CouncilMachine
     private readonly SiloTable _silos;
     private readonly SegmentTable _segments;
     private readonly SessionTable _sessions;
+    private readonly GrantTable _grants;
     private readonly SeatTable _seats;
     private readonly DropQueues _drops;
     private readonly ShardTable _shards;
@@ -63,6 +64,7 @@ internal sealed partial class CouncilMachine
     private readonly SessionLifecycle _sessionLifecycle;
     private readonly RestoreLifecycle _restoreLifecycle;
     private readonly TenantLifecycle _tenantLifecycle;
+    private readonly GrantLifecycle _grantLifecycle;
     private readonly StopPermits _stops;
     private readonly RecoveryTable _recoveries;
     private readonly RecoveryStart _recoveryStart;
@@ -88,6 +90,7 @@ internal sealed partial class CouncilMachine
         _silos = new SiloTable();
         _segments = new SegmentTable(_decrees);
         _sessions = new SessionTable(_decrees, _segments);
+        _grants = new GrantTable(_decrees, _tenants, _segments);
         _seats = new SeatTable(_decrees, _silos);
         _drops = new DropQueues(_decrees, _silos);
         _shards = new ShardTable(_decrees, _policy, _silos, _segments, _drops, ringShards);
@@ -109,7 +112,9 @@ internal sealed partial class CouncilMachine
             _decrees,
             _segments,
             _sessions,
+            _grants,
             _drops,
+            _shards,
             _ledger,
             moves,
             _placement,
@@ -162,6 +167,7 @@ internal sealed partial class CouncilMachine
             _quotas,
             _sessionLifecycle
         );
+        _grantLifecycle = new GrantLifecycle(_decrees, _segments, _grants, _quotas, _segmentLifecycle);
         _stops = new StopPermits(_decrees, _silos, _seats, _shards);
         _handovers = new Handovers(_decrees, _silos, _shards, _stops);
         var assessor = new LossAssessor(_policy, _silos, _segments, _shards, _snapshots);
@@ -197,6 +203,7 @@ internal sealed partial class CouncilMachine
         Recovery = new RecoveryQueries(
             _decrees,
             _segments,
+            _grants,
             _shards,
             _snapshots,
             _restores,
@@ -206,7 +213,7 @@ internal sealed partial class CouncilMachine
             _retention
         );
         _holders = new HolderQueries(_decrees, _segments, _sessions, _shards);
-        _segmentQueries = new SegmentQueries(_decrees, _tenants, _segments, _sessions, _shards, _restores);
+        _segmentQueries = new SegmentQueries(_decrees, _tenants, _segments, _sessions, _grants, _shards, _restores);
         Holdings = new HoldingsQuery(_tenants, _silos, _segments, _sessions, _shards, _quotas);
         _status = new StatusQuery(
             _decrees,
@@ -348,6 +355,10 @@ internal sealed partial class CouncilMachine
         long changes = _decrees.ViewChanges;
         bool recovering = _recoveries.Job is not null;
         Result result = Dispatch(command);
+        if (result.Error == RumError.OutOfMemory && _grantLifecycle.TryMakeWayFor(command))
+            result = Dispatch(command);
+        if (command is BindTenant)
+            _grantLifecycle.Enforce();
         _shards.SettleRecounted();
         _copyChanges.Follow(command);
         if (Level >= FeatureLevel.V03)
@@ -411,6 +422,8 @@ internal sealed partial class CouncilMachine
             BindTenant it => _tenantLifecycle.Execute(it),
             RevokeTenantKeys it => _tenantLifecycle.Execute(it),
             ImportTenants it => _tenantLifecycle.Execute(it),
+            SetGrant it => _grantLifecycle.Execute(it),
+            ImportGrants it => _grantLifecycle.Execute(it),
             PermitStop it => _stops.Execute(it),
             PermitAllStops => _stops.PermitAll(),
             ExpireStop it => _stops.Execute(it),

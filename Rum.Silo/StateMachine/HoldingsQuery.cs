@@ -14,14 +14,19 @@ internal sealed class HoldingsQuery(
 )
 {
     /// <param name="unresponsive">The silos that the leader misses.</param>
-    public Holdings All(IReadOnlySet<SiloId>? unresponsive = null) =>
-        new(
-            silos.Values.Where(static it => it.Up).Sum(static it => it.Offered),
-            silos.Values.Sum(static it => it.Charged),
-            CopySegments(new HealthQuery(silos, segments, shards, unresponsive)),
+    /// <param name="living">The silos whose memory counts; null for all.</param>
+    public Holdings All(IReadOnlySet<SiloId>? unresponsive = null, IReadOnlySet<SiloId>? living = null)
+    {
+        SiloRecord[] counted = [.. silos.Values.Where(it => living?.Contains(it.Member.Id) != false)];
+        var health = new HealthQuery(silos, segments, shards, unresponsive);
+        return new(
+            counted.Where(static it => it.Up).Sum(static it => it.Offered),
+            counted.Sum(static it => it.Charged),
+            [.. segments.Values.Select(it => Copy(it, living) with { Health = health.Of(it) })],
             [.. sessions.Values.Select(Copy)],
             quotas.Tenants()
         );
+    }
 
     public HeldSession? Find(SessionId id) => sessions.TryGetValue(id.Value, out SessionRecord? it) ? Copy(it) : null;
 
@@ -35,10 +40,7 @@ internal sealed class HoldingsQuery(
 
     private HeldSession Copy(SessionRecord session) => new(session.Id, TenantOf(session.Id.Value), session.ClientName);
 
-    private HeldSegment[] CopySegments(HealthQuery health) =>
-        [.. segments.Values.Select(it => Copy(it) with { Health = health.Of(it) })];
-
-    private HeldSegment Copy(SegmentRecord segment) =>
+    private HeldSegment Copy(SegmentRecord segment, IReadOnlySet<SiloId>? living = null) =>
         new(
             segment.Id,
             segment.Key,
@@ -48,7 +50,7 @@ internal sealed class HoldingsQuery(
             segment.Copies,
             segment.IsAnonymous ? segment.Owner : default,
             UsersOf(segment),
-            segment.Sparse ? 0 : ChargeOf(segment)
+            segment.Sparse ? 0 : ChargeOf(segment, living)
         )
         {
             Flags = segment.Flags,
@@ -60,15 +62,17 @@ internal sealed class HoldingsQuery(
             : [.. segment.Readers.Prepend(segment.Writer.Value).Where(static it => it != 0).Distinct()];
 
     // By the replicas that exist, which may be fewer or more than the segment's copies.
-    private long ChargeOf(SegmentRecord segment)
+    private long ChargeOf(SegmentRecord segment, IReadOnlySet<SiloId>? living)
     {
         long bytes = 0;
         foreach ((long first, long end) in segment.Held.Runs)
         {
             for (long extent = first; extent < end; extent++)
             {
-                if (shards[shards.ShardOf(segment, extent).Value] is { State: ShardState.Served } shard)
-                    bytes += shard.Replicas.Length * segment.ChargeOf(extent, segment.Size);
+                if (shards[shards.ShardOf(segment, extent).Value] is not { State: ShardState.Served } shard)
+                    continue;
+                foreach (Replica replica in shard.Replicas)
+                    bytes += living?.Contains(replica.Silo) == false ? 0 : segment.ChargeOf(extent, segment.Size);
             }
         }
         return bytes;

@@ -6,7 +6,7 @@ using Rum.Silo.Council;
 namespace Rum.Silo.Control;
 
 /// <summary>
-/// Keeps the tenant directory of a silo's sockets up to date, has the council number new tenants, and reports which
+/// Keeps the tenants and grants of a silo's sockets up to date, has the council number new tenants, and reports which
 /// keys are in use. Runs within <see cref="Membership"/>'s loop.
 /// </summary>
 internal sealed class KeyFeed
@@ -17,12 +17,14 @@ internal sealed class KeyFeed
     private readonly SealPolicy _policy;
     private readonly HashSet<string> _arrived = [];
     private ulong _tenantsDecree;
+    private ulong? _readersDecree;
 
     /// <param name="policy">The policy of the silo's sockets.</param>
     /// <param name="wake">Makes the loop run soon. Called by the page thread.</param>
     public KeyFeed(SealPolicy policy, Action wake)
     {
         _policy = policy;
+        policy.GrantMissed = wake;
         policy.TenantArrived = name =>
         {
             lock (_arrived)
@@ -48,6 +50,14 @@ internal sealed class KeyFeed
     /// <summary>Acts on the answer to a heartbeat. True if the directory has changed.</summary>
     public async Task<bool> FollowAsync(ICouncil council, SiloNews news, CancellationToken stop)
     {
+        if (
+            news.ReadersDecree != _readersDecree
+            && await council.AskAsync(new GetReaders(), stop) is ReadersAnswer readers
+        )
+        {
+            _policy.Allow(readers.Reads);
+            _readersDecree = readers.ChangedIn == 0 ? null : readers.ChangedIn;
+        }
         string[] arrived;
         lock (_arrived)
         {

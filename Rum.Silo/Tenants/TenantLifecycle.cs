@@ -112,7 +112,7 @@ internal sealed class TenantLifecycle(
 
     public Result Execute(ImportTenants import)
     {
-        if (!TenantCodec.TryReadExport(import.State, out TenantEntry[]? exported))
+        if (!TenantCodec.TryReadExport(import.State, out TenantEntry[]? exported, out _))
         {
             return decrees.Refuse(
                 RumError.InvalidArgument,

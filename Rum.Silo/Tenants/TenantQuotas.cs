@@ -36,6 +36,29 @@ internal sealed class TenantQuotas(
 
     public Quota LimitsOf(KeyOwner owner) => _tenants.GetValueOrDefault(owner.Value)?.Limits ?? Quota.Unlimited;
 
+    public Quota UseOf(KeyOwner owner) => _tenants.GetValueOrDefault(owner.Value)?.Used ?? default;
+
+    /// <summary>The part of <see cref="Tenants"/> that is about one tenant.</summary>
+    public IReadOnlyList<TenantStatus> StatusOf(KeyOwner owner) =>
+        _tenants.GetValueOrDefault(owner.Value) is { } it && it.Limits != Quota.Unlimited
+            ? [new TenantStatus(it.Name, it.Limits, it.Used)]
+            : [];
+
+    /// <summary>By how much a command exceeds its tenant's bytes and segments; 0 or less where it does not.</summary>
+    public Quota ExcessOf(Command command)
+    {
+        (Quota limits, Quota used, Quota more) = (
+            LimitsOf(PayerOf(command)),
+            UseOf(PayerOf(command)),
+            GrowthBy(command)
+        );
+        return new(
+            more.Bytes > 0 ? used.Bytes + more.Bytes - limits.Bytes : 0,
+            0,
+            more.Segments > 0 ? used.Segments + more.Segments - limits.Segments : 0
+        );
+    }
+
     public Result Set(string name, KeyOwner owner, Quota limits)
     {
         TenantRecord tenant = TenantOf(owner);

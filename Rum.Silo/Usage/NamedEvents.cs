@@ -90,7 +90,7 @@ internal sealed class NamedEvents(TimeProvider time)
         else if (segment is { } it)
         {
             string title = it.Tag?.Title ?? $"segment with key {new SegmentKey(it.Key)}";
-            string actor = _session is { } session ? NameOf(session) : "an operator";
+            string actor = _session is { } session ? NameOf(session) : "a command";
             Add(kind, $"{title}{Of(it.Tenant)} ({ByteSize.Format(it.Size)}) {what} by {actor}");
         }
     }

@@ -44,7 +44,7 @@ internal sealed record MemoryParts(
     long OtherBytes
 );
 
-/// <summary>What a list leaves out.</summary>
+/// <summary>What a list leaves out of all that matches the search.</summary>
 internal sealed record Remainder(int Count, long Bytes);
 
 /// <param name="QuotaUsedBytes">What counts against the quota, which takes sparse segments at their full size.</param>

@@ -27,18 +27,30 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
 
     public IReadOnlyList<UsageEvent> Events { get; init; } = [];
 
+    /// <summary>The part that a tenant may see. The events name other tenants, and are left out.</summary>
+    public UsageSurvey Of(KeyOwner tenant, IReadOnlyList<TenantStatus> quota) =>
+        new(held.Of(tenant, quota), nowNs)
+        {
+            Tracks = Tracks,
+            Unresponsive = Unresponsive,
+            GrainsHost = GrainsHost,
+            Sparse = Sparse,
+            Partitions = Partitions,
+        };
+
     public UsageReport Report(GetUsage asked, IReadOnlyDictionary<SessionId, WatchedProgram>? grains = null)
     {
         int rows = Math.Clamp(asked.Rows, 1, GetUsage.RowsMax);
         var search = new UsageSearch(asked.Search, asked.WithNames);
         ProgramUsage[] programs = [.. WithHealth(Programs(asked.WithNames, grains))];
-        ProgramUsage[] listed = Choose([.. programs.Where(search.Matches)], rows, asked.After);
+        ProgramUsage[] found = [.. programs.Where(search.Matches)];
+        ProgramUsage[] listed = Choose(found, rows, asked.After);
         var named = held.Segments.Where(static it => it.Key != UInt128.Zero).ToLookup(RowOf);
         var sessions = held.Sessions.ToDictionary(static it => it.Id.Value);
+        var matches = named.Where(parts => parts.Any(search.Matches)).ToArray();
         DataUsage[] data =
         [
-            .. named
-                .Where(parts => parts.Any(search.Matches))
+            .. matches
                 .OrderByDescending(parts => parts.Sum(BytesOf))
                 .Take(rows)
                 .Select(parts => Describe([.. parts], sessions, asked.WithNames)),
@@ -55,9 +67,12 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
             [.. tenants.Take(rows)],
             new(Math.Max(tenants.Length - rows, 0), tenants.Skip(rows).Sum(static it => it.Bytes)),
             listed,
-            new(programs.Length - listed.Length, memory.ProgramBytes - listed.Sum(static it => it.Bytes)),
+            new(found.Length - listed.Length, found.Sum(static it => it.Bytes) - listed.Sum(static it => it.Bytes)),
             data,
-            new(named.Count - data.Length, memory.DataBytes - data.Sum(static it => it.Bytes)),
+            new(
+                matches.Length - data.Length,
+                matches.Sum(parts => parts.Sum(BytesOf)) - data.Sum(static it => it.Bytes)
+            ),
             unused is null ? null : Describe([.. unused], sessions, asked.WithNames),
             Detail(Array.Find(programs, it => it.Session == asked.Program.Value) ?? listed.MaxBy(WaitOf)),
             asked.WithNames ? Events : []
@@ -178,7 +193,9 @@ internal sealed class UsageSurvey(Holdings held, long nowNs)
             hasVersions ? first.Size : parts.Sum(static it => it.Size),
             first.Copies,
             first.Tag?.CreatedMs ?? 0,
-            users is [var user, ..] ? UserText.Printable(sessions[user].ClientName) : "",
+            users is [var user, ..]
+                ? UserText.Printable(sessions.GetValueOrDefault(user).ClientName ?? "another tenant")
+                : "",
             users.Length
         )
         {

@@ -6,7 +6,7 @@ using Rum.Pager.Session;
 
 namespace Rum.Pager.Abi;
 
-/// <summary>Entry points that publish, follow and list names, for Native/versions.c and the .NET API.</summary>
+/// <summary>Entry points that publish, follow, list and grant names, for Native/versions.c and the .NET API.</summary>
 internal static unsafe class VersionExports
 {
     private static SegmentVersions Versions => ProcessRuntime.Current.Versions;
@@ -85,6 +85,16 @@ internal static unsafe class VersionExports
             for (int i = 0; i < found.Count; i++)
                 Fill(*list + i, found[i].Name, found[i].Segment);
         });
+
+    [UnmanagedCallersOnly(EntryPoint = "rum_client_set_grant")]
+    private static int SetGrant(byte* name, byte* tenant, int on) =>
+        LastError.Try(() =>
+            Versions.SetGrant(
+                Marshal.PtrToStringUTF8((nint)name) ?? "",
+                Marshal.PtrToStringUTF8((nint)tenant) ?? "",
+                on != 0
+            )
+        );
 
     private static void Fill(NameInfo* info, byte[] name, SegmentInfo segment)
     {

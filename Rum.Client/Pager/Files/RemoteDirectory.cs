@@ -96,7 +96,8 @@ internal sealed class RemoteDirectory
             PageStatus.Gone when Closed => $"{what} is no longer usable: the directory was closed.",
             PageStatus.Gone when file.State == FileState.Deleted => $"{what} was deleted.",
             PageStatus.Gone => $"{what} is gone: its segment was freed.",
-            PageStatus.Fenced when IsRevoked && !Writable => $"{what} was deleted while this process was unresponsive.",
+            PageStatus.Fenced when IsRevoked && !Writable =>
+                $"{what} is no longer readable: its grant was revoked, or it was deleted.",
             PageStatus.Fenced or PageStatus.Superseded =>
                 $"{what} has another writer now; this process can no longer write to it.",
             PageStatus.SessionExpired => $"{what} is no longer accessible: the session ended.",

@@ -1,4 +1,4 @@
-/* The calls of rum.h that publish, follow and list names. Abi/VersionExports.cs does the work. */
+/* The calls of rum.h that publish, follow, list and grant names. Abi/VersionExports.cs does the work. */
 #define _GNU_SOURCE
 #include <stdlib.h>
 
@@ -15,6 +15,7 @@ int rum_managed_draft_clone(const char *name, void **address, size_t *size);
 int rum_managed_open_next(const char *name, uint64_t *version, double seconds, void **address, size_t *size);
 int rum_client_publish(void *draft, int kind, uint64_t *version);
 int rum_client_list_names(const char *prefix, rum_name_info **list, int *count);
+int rum_client_set_grant(const char *name, const char *tenant, int on);
 
 EXPORT void *rum_draft(const char *name, size_t size, unsigned flags)
 {
@@ -75,4 +76,24 @@ EXPORT int rum_list_names(const char *prefix, int (*each)(void *state, const rum
         if (each(state, &list[i]) != 0) break;
     free(list);
     return error;
+}
+
+static int set_grant(const char *name, const char *tenant, int on)
+{
+    char *name_copy = rum_refused() ? NULL : rum_local_copy(name);
+    char *tenant_copy = name_copy == NULL ? NULL : rum_local_copy(tenant);
+    int error = tenant_copy == NULL ? rum_last_error_code() : MANAGED(rum_client_set_grant(name_copy, tenant_copy, on));
+    free(name_copy);
+    free(tenant_copy);
+    return error;
+}
+
+EXPORT int rum_grant(const char *name, const char *tenant)
+{
+    return set_grant(name, tenant, 1);
+}
+
+EXPORT int rum_revoke(const char *name, const char *tenant)
+{
+    return set_grant(name, tenant, 0);
 }

@@ -59,8 +59,13 @@ internal static class Failures
 
     public static CallException Revoked(MappedSegment segment) =>
         new(
-            RumError.Fenced,
-            $"{segment.Title} was taken over or deleted while this process was unresponsive for longer than its lease"
+            segment.IsGranted ? RumError.Forbidden : RumError.Fenced,
+            (
+                segment.IsGranted
+                    ? $"{segment.Title} is no longer readable: its owner has revoked the grant, or freed its memory"
+                    : $"{segment.Title} was taken over or deleted while this process was unresponsive for longer "
+                        + "than its lease"
+            )
                 + (segment.Writable ? ", and its changes since the last flush are lost" : "")
                 + ". Close it, and open it again."
         );

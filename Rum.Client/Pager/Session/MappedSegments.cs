@@ -230,6 +230,9 @@ internal sealed class MappedSegment
     /// <summary>Whether it is a published version, whose cached pages are never stale.</summary>
     public required bool IsPublished { get; init; }
 
+    /// <summary>Whether it is another owner's, and is read by a grant.</summary>
+    public bool IsGranted { get; init; }
+
     /// <summary>The command that would publish it; null unless it is a draft.</summary>
     public PublishDraft? Publication { get; set; }
 

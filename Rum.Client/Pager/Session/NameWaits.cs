@@ -123,7 +123,7 @@ internal sealed class NameWaits(ICouncilSession session, Func<ControlClient> ope
             NamesAnswer { States: [{ Refusal: RumError.None } state] } it => new NameNotice(state, it.Decree),
             NamesAnswer { States: [{ Refusal: RumError.Forbidden }] } => throw new CallException(
                 RumError.Forbidden,
-                "the segment with this name is another tenant's; use another name."
+                "the grant of this name was revoked, or its segment is another tenant's. Ask its owner for a grant."
             ),
             NamesAnswer => throw new CallException(
                 RumError.InvalidArgument,

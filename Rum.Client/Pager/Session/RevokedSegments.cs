@@ -4,8 +4,8 @@ using Rum.Core.Council;
 namespace Rum.Pager.Session;
 
 /// <summary>
-/// Named segments that the council took from this session while it was unresponsive. Calls on one fail until the
-/// program has closed it. Any thread.
+/// Named segments that the council took from this session, which was unresponsive or read them by a grant. Calls on one
+/// fail until the program has closed it. Any thread.
 /// </summary>
 internal sealed class RevokedSegments(
     ICouncilSession council,
@@ -22,8 +22,9 @@ internal sealed class RevokedSegments(
         if (segments.Revoke(id) is not { } segment)
             return;
         // A load from it ends the process, which then cannot say why.
-        Host.Say($"rum: {Failures.Revoked(segment).Message} Accessing it now raises SIGSEGV");
-        pager.Revoke(RumError.Fenced, segment.Address);
+        CallException why = Failures.Revoked(segment);
+        Host.Say($"rum: {why.Message} Accessing it now raises SIGSEGV");
+        pager.Revoke(why.Error, segment.Address);
     }
 
     public void ThrowIfChangesAreLost()

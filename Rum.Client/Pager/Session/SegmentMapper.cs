@@ -207,6 +207,7 @@ internal sealed partial class SegmentMapper(
                 Key = segment.Key,
                 Tag = tag,
                 Token = segment.Token,
+                IsGranted = !KeyOwner.Of(council.Session.Value).MayUse(segment.Segment),
                 IsPublished = (segment.Flags & VersionFlags.Published) != 0,
                 ReservedBytes = region.ReservedBytes,
                 Bytes = segment.Size,

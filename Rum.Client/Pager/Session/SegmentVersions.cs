@@ -5,7 +5,7 @@ using Rum.Pager.Common;
 
 namespace Rum.Pager.Session;
 
-/// <summary>Drafts, their publication, and the versions of names. Any thread.</summary>
+/// <summary>Drafts, their publication, and the versions and grants of names. Any thread.</summary>
 internal sealed class SegmentVersions(CouncilSession council, SegmentMapper mapper, SegmentReleases releases)
 {
     /// <summary>Maps a draft of zeros.</summary>
@@ -91,6 +91,14 @@ internal sealed class SegmentVersions(CouncilSession council, SegmentMapper mapp
                 yield break;
             after = page.Segments[^1].Key;
         }
+    }
+
+    public void SetGrant(string name, string tenant, bool on)
+    {
+        // Longer ones would not fit into a request.
+        if (!new Grant("", name, tenant).IsSound)
+            throw new CallException(RumError.InvalidArgument, Grant.Expected);
+        ThrowIfRefused(council.Execute(new SetGrant(council.Session, name, tenant, on)));
     }
 
     private static Result ThrowIfRefused(Result result) =>

@@ -74,7 +74,12 @@ internal static class AnswerRows
             new Row<CommandAnswer>(2, (ref f, it) => new(0, "", 0, 0, f.Of(it?.Result, AnyResult))),
             new Row<ViewAnswer>(3, ViewOrChange),
             new Row<DropsAnswer>(4, (ref f, it) => new(0, "", 0, 0, f.List(it?.Drops, PendingDrop), f.Of(it?.More))),
-            new Row<SiloHeartbeatAnswer>(23, SiloDuties),
+            new Row<SiloHeartbeatAnswer>(23, SiloDuties) { When = it => it.News.ReadersDecree is null },
+            new Row<SiloHeartbeatAnswer>(28, (ref f, it) =>
+            {
+                (ulong readers, SiloHeartbeatAnswer beat) = (f.Of(it?.News.ReadersDecree), f.Of(it, SiloDuties));
+                return beat with { News = beat.News with { ReadersDecree = readers } };
+            }),
             new Row<StatusAnswer>(6, (ref f, it) => new(0, "", 0, 0, f.Of(it?.Status, Status)))
             {
                 When = it => ReferenceEquals(it.Status.Details, ClusterDetails.None),
@@ -83,6 +88,11 @@ internal static class AnswerRows
             new Row<UsageAnswer>(12, (ref f, it) => new(0, 0, f.Bytes(it?.Json))),
             new Row<TenantsAnswer>(24, (ref f, it) =>
                 new(0, "", 0, 0, f.Of(it?.ChangedIn), f.Of(it?.Tenants, TenantCodec.Entries))
+            ),
+            new Row<QuotaAnswer>(91, (ref f, it) => new(0, 0, f.Of(it?.Limits, Limits), f.Of(it?.Used, Limits))),
+            new Row<GrantsAnswer>(92, (ref f, it) => new(0, 0, f.Of(it?.Grants, TenantCodec.Grants), f.Of(it?.More))),
+            new Row<ReadersAnswer>(93, (ref f, it) =>
+                new(0, 0, f.Of(it?.ChangedIn), f.List(it?.Reads, (ref f, it) => new(f.Of(it.Reader), f.Of(it.Segment))))
             ),
             new Row<SiloFactsAnswer>(25, (ref f, it) => new(0, "", 0, 0, f.Of(it?.Facts, Facts))),
             new Row<MembershipAnswer>(26, (ref f, it) => new(0, 0, f.Of(it?.Version), f.List(it?.Rows, OrleansRow))),

@@ -103,6 +103,7 @@ internal static class CommandRows
             },
             new Row<Free>(12, Session, (ref f, it) => new(f.Of(it?.Session), f.Of(it?.Segment), f.Of(it?.Key)))
             {
+                OpenTo = (tenant, it) => it.Session.Value == 0 && KeyOwner.Of(it.Segment.Value) == tenant,
                 Route = Route.Grain,
             },
             new Row<BeginClone>(35, Session, (ref f, it) => new(f.Of(it?.Session), f.Of(it?.Source), f.Of(it?.Key))),
@@ -123,7 +124,19 @@ internal static class CommandRows
             new Row<OpenToClone>(51, Session, (ref f, it) => new(f.Of(it?.Session), f.Of(it?.Key))),
             new Row<SetCopies>(54, Session, (ref f, it) =>
                 new(f.Of(it?.Session), f.Of(it?.Copies), f.List(it?.Segments, SegmentNumber))
-            ),
+            )
+            {
+                OpenTo = (tenant, it) =>
+                    it is { Session.Value: 0, Segments.Count: > 0 }
+                    && it.Segments.All(segment => KeyOwner.Of(segment.Value) == tenant),
+            },
+            new Row<SetGrant>(84, Session, (ref f, it) =>
+                new(f.Of(it?.Session), f.Of(it?.Name), f.Of(it?.Reader), f.Of(it?.On)) { Owner = f.Of(it?.Owner) }
+            )
+            {
+                OpenTo = (_, it) => it.Session.Value == 0,
+            },
+            new Row<ImportGrants>(85, Operator, (ref f, it) => new(f.Of(it?.Grants, TenantCodec.Grants))),
         ];
 
     private static Row[] Silos() =>

@@ -14,6 +14,9 @@ internal enum Access
     /// <summary>The tenant that owns the message's session.</summary>
     Session,
 
+    /// <summary>Any tenant, whose answer is limited by <see cref="CouncilRequest.Asker"/>.</summary>
+    Own,
+
     Tenant,
 }
 

@@ -73,11 +73,8 @@ internal static class RequestRows
                 new(f.List(it?.Sessions, SessionNumber, SessionClaim.BatchMax))
             ),
             new Row<ReviewSessions>(71, Silo, (ref f, it) => new(f.List(it?.Claims, Claim, SessionClaim.BatchMax))),
-            new Row<ListSessions>(9, Operator, (ref f, it) => new(f.Of(it?.After), f.Of(it?.Max)))
-            {
-                Route = Route.Forward,
-            },
-            new Row<ListSilent>(17, Operator, (ref _, _) => new()),
+            new Row<ListSessions>(9, Own, (ref f, it) => new(f.Of(it?.After), f.Of(it?.Max))) { Route = Route.Forward },
+            new Row<ListSilent>(17, Own, (ref _, _) => new()),
         ];
 
     private static Row[] Segments() =>
@@ -152,14 +149,17 @@ internal static class RequestRows
                     },
                 it => it.RevokedUpTo != 0
             ),
-            new Row<Describe>(6, Tenant, (ref _, _) => new() { WithDetails = false })
+            new Row<Describe>(6, Own, (ref _, _) => new() { WithDetails = false })
             {
                 When = it => !it.WithDetails,
                 Route = Route.Forward,
             },
-            new Row<Describe>(110, Tenant, (ref _, _) => new()) { When = it => it.WithDetails, Route = Route.Forward },
-            new Row<GetUsage>(63, Operator, UsageQuery) { Route = Route.Forward },
-            new Row<ListTenants>(24, Operator, (ref _, _) => new()),
+            new Row<Describe>(110, Own, (ref _, _) => new()) { When = it => it.WithDetails, Route = Route.Forward },
+            new Row<GetUsage>(63, Own, UsageQuery) { Route = Route.Forward },
+            new Row<ListTenants>(24, Own, (ref _, _) => new()),
+            new Row<GetQuota>(91, Silo, (ref f, it) => new(f.Of(it?.Tenant))),
+            new Row<ListGrants>(92, Own, (ref f, it) => new(f.Of(it?.Skip))),
+            new Row<GetReaders>(93, Silo, (ref _, _) => new()),
             new Row<ReadMembership>(26, Operator, (ref _, _) => new()),
             new Row<ListGateways>(27, Tenant, (ref _, _) => new()),
         ];
@@ -186,14 +186,8 @@ internal static class RequestRows
         };
 
     private static Row<ListSegments> List(byte kind, Shape<ListSegments> fields, Func<ListSegments, bool> when) =>
-        new(kind, Operator, fields) { When = when, Route = Route.Forward };
+        new(kind, Own, fields) { When = when, Route = Route.Forward };
 
-    // A tenant may ask only by number, because a name may belong to another tenant's segment.
     private static Row<ShowSegment> Show(byte kind, Shape<ShowSegment> fields, Func<ShowSegment, bool> when) =>
-        new(kind, Operator, fields)
-        {
-            When = when,
-            OpenTo = (tenant, it) => it.Key == UInt128.Zero && tenant.MayUse(it.Segment),
-            Route = Route.Forward,
-        };
+        new(kind, Own, fields) { When = when, Route = Route.Forward };
 }

@@ -3,10 +3,13 @@ using Rum.Core.Wire;
 
 namespace Rum.Core.Council.Codec;
 
-/// <summary>Encodes tenants for answers, and as the self-versioned bytes that snapshots carry.</summary>
+/// <summary>Encodes tenants and grants for messages, and as the self-versioned bytes that snapshots carry.</summary>
 internal static class TenantCodec
 {
-    private const byte ExportVersion = 1;
+    // An export without grants has the first version, which RUM 0.4 reads.
+    private const byte TenantsOnly = 1,
+        WithGrants = 2;
+    private const int GrantBytesMax = (3 * 2) + (2 * KeyOwner.NameMax) + SegmentTag.NameBytesMax + 4;
     private const int EntryBytesMin = 2 + 4 + 4 + (3 * 8);
 
     // A name has at most 32 UTF-16 characters, each at most 3 bytes of UTF-8.
@@ -25,27 +28,44 @@ internal static class TenantCodec
                     && tenants.DistinctBy(static it => it.Number).Count() == tenants.Count
             );
 
-    /// <summary>The bytes of an export; none for no tenants.</summary>
-    public static byte[] Export(IReadOnlyList<TenantEntry> tenants)
+    public static Shape<IReadOnlyList<Grant>> Grants =>
+        (ref f, it) =>
+            f.List(it, (ref f, it) =>
+                f.Check(new Grant(f.Of(it?.Owner), f.Of(it?.Name), f.Of(it?.Reader), f.Of(it?.Changes)), static grant =>
+                    grant.IsSound
+                )
+            );
+
+    /// <summary>The bytes of an export; none if it is empty.</summary>
+    public static byte[] Export(IReadOnlyList<TenantEntry> tenants, params IReadOnlyList<Grant> grants)
     {
-        if (tenants.Count == 0)
+        if (tenants.Count + grants.Count == 0)
             return [];
-        byte[] buffer = new byte[1 + 4 + (tenants.Count * EntryBytesMax)];
+        byte[] buffer = new byte[1 + 4 + (tenants.Count * EntryBytesMax) + 4 + (grants.Count * GrantBytesMax)];
         var to = new SpanWriter(buffer);
-        to.U8(ExportVersion);
+        to.U8(grants.Count == 0 ? TenantsOnly : WithGrants);
         to.Put(tenants, Entries);
+        if (grants.Count > 0)
+            to.Put(grants, Grants);
         Invariant.Check(!to.Overflowed);
         return buffer[..to.Length];
     }
 
     /// <summary>Reads an export; false if it is damaged or of a later version.</summary>
-    public static bool TryReadExport(ReadOnlySpan<byte> state, [NotNullWhen(true)] out TenantEntry[]? tenants)
+    public static bool TryReadExport(
+        ReadOnlySpan<byte> state,
+        [NotNullWhen(true)] out TenantEntry[]? tenants,
+        out IReadOnlyList<Grant> grants
+    )
     {
+        (tenants, grants) = ([], []);
+        if (state.IsEmpty)
+            return true;
         var from = new SpanReader(state);
-        tenants =
-            state.IsEmpty ? []
-            : from.U8() == ExportVersion ? [.. from.Get(Entries)]
-            : null;
+        byte version = from.U8();
+        tenants = version is TenantsOnly or WithGrants ? [.. from.Get(Entries)] : null;
+        if (version == WithGrants)
+            grants = from.Get(Grants);
         if (from.Failed || from.Remaining != 0)
             tenants = null;
         return tenants is not null;
@@ -55,7 +75,7 @@ internal static class TenantCodec
     /// The commands that import an export, each small enough for a request; null if it cannot be read.
     /// </summary>
     public static ImportTenants[]? ToImports(ReadOnlySpan<byte> state) =>
-        TryReadExport(state, out TenantEntry[]? tenants)
+        TryReadExport(state, out TenantEntry[]? tenants, out _)
             ? [.. tenants.Chunk(EntriesPerImport).Select(static some => new ImportTenants(Export(some)))]
             : null;
 }

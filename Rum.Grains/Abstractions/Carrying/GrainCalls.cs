@@ -82,7 +82,8 @@ internal sealed class GrainCalls(IGrainFactory grains, TimeSpan timeout)
         if (it.Segment == 0 || command is Close or ChargeExtents or Free)
             return AnswerOf(it.Reply);
         var segment = new SegmentId(it.Segment);
-        if (it.Key != UInt128.Zero && _names.TryAdd(segment, it.Key) && _names.Count > NamesMax)
+        bool isOwnName = it.Key != UInt128.Zero && KeyOwner.Of(command.Speaker.Value).MayUse(segment);
+        if (isOwnName && _names.TryAdd(segment, it.Key) && _names.Count > NamesMax)
             _names.Clear();
         return AnswerOf(
             it.Reply,

@@ -7,6 +7,7 @@ namespace Rum.Silo.StateMachine;
 internal sealed class RecoveryQueries(
     DecreeCounter decrees,
     SegmentTable segments,
+    GrantTable grants,
     ShardTable shards,
     SnapshotTable snapshots,
     RestoreState restores,
@@ -59,7 +60,8 @@ internal sealed class RecoveryQueries(
     public string? WhyWait(Open open, RecoveryRules rules, IReadOnlySet<SiloId> unseen)
     {
         KeyOwner asker = KeyOwner.Of(open.Session.Value);
-        if (segments.Names.Find(open.Key, asker) is not { } segment || !asker.MayUse(segment.Id))
+        SegmentRecord? segment = segments.Names.Find(open.Key, asker) ?? grants.Resolve(open.Key, asker)?.Segment;
+        if (segment is null || !(asker.MayUse(segment.Id) || grants.Covers(segment, asker)))
             return null;
         string name = open.Tag?.Title ?? segment.Title;
         if (table.Job is { } job && job.Entries.GetValueOrDefault(segment.Id.Value) is { Snapshot: not 0 } entry)

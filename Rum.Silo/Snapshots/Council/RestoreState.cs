@@ -94,7 +94,11 @@ internal sealed class RestoreState(
                 $"{asked?.Title ?? $"the segment with key {new SegmentKey(key)}"} is being restored: "
                     + $"{NameOf(_restore!)}, {_restore!.Percent}% done. It can be opened when the restore is complete."
             );
-        string why = Includes(key, asker) ? $": {NameOf(_restore!)}, was interrupted. Run it again." : ".";
+        string why =
+            Includes(key, asker) ? $": {NameOf(_restore!)}, was interrupted. Run it again."
+            : asked?.Name.StartsWith(Grant.Prefix, StringComparison.Ordinal) == true
+                ? ", or its owner has not granted it to this tenant (rum grants)."
+            : ".";
         return new Refusal(
             RumError.NotFound,
             asked?.Title is { } title

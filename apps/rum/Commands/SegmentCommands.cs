@@ -29,7 +29,7 @@ internal static class SegmentCommands
     {
         var command = new ExampleCommand(
             "list",
-            "List all segments",
+            "List your tenant's segments; an operator sees all",
             "rum segment list",
             "rum segment list --lines 0 | less",
             "rum segment list --json"

@@ -93,7 +93,6 @@ internal static class StatusCommands
         return command;
     }
 
-    // Null for a tenant, whom the council does not tell.
     private static async Task<IEnumerable<string>?> AffectedAsync(CommandCouncil council, ClusterReport cluster)
     {
         if (ClusterHealth.Of(cluster).Level is "healthy" or "warning")

@@ -18,7 +18,7 @@ internal static partial class TenantCommands
     {
         var command = new ExampleCommand(
             "list",
-            "List the tenants with their numbers, key generations and quotas",
+            "List the tenants with their numbers, key generations and quotas; a tenant sees only itself",
             "rum tenant list"
         );
         ClusterOptions options = new ClusterOptions().AddTo(command);
@@ -124,7 +124,7 @@ internal static partial class TenantCommands
 
     private static Argument<string> TenantName() => new("name") { Description = "The tenant's name, as in its key" };
 
-    private static async Task<TenantEntry?> FindAsync(CommandCouncil council, Func<TenantEntry, bool> matches) =>
+    internal static async Task<TenantEntry?> FindAsync(CommandCouncil council, Func<TenantEntry, bool> matches) =>
         (await council.AskAsync<TenantsAnswer>(new ListTenants())).Tenants.FirstOrDefault(matches);
 
     // Each silo enforces its own copy of the directory, so a change holds only once all of them have fetched it.

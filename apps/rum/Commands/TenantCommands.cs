@@ -43,7 +43,7 @@ internal static partial class TenantCommands
         };
         var command = new ExampleCommand(
             "quota",
-            "Set a tenant's quota; an option that is omitted has no limit. rum status shows the usage",
+            "Set a tenant's quota; a limit that is not given stays. rum status shows the usage",
             "rum tenant quota web --memory 10G --sessions 100",
             "rum tenant quota web --memory none"
         )
@@ -63,19 +63,23 @@ internal static partial class TenantCommands
                         ExitCode.Usage,
                         $"specify the quota of {tenant} with --memory, --sessions or --segments"
                     );
-                var limits = new Quota(
+                (long? bytes, long? programs, long? count) = (
                     Size(parsed.GetValue(memory)),
                     Number("--sessions", parsed.GetValue(sessions)),
                     Number("--segments", parsed.GetValue(segments))
                 );
                 using CommandCouncil council = options.OpenCouncil(parsed, cancellation);
+                Quota old = (await FindAsync(council, it => it.Name == tenant))?.Limits ?? Quota.Unlimited;
+                var limits = new Quota(bytes ?? old.Bytes, programs ?? old.Sessions, count ?? old.Segments);
                 await council.DecideAsync(new SetQuota(tenant, limits));
                 string what =
                     limits == Quota.Unlimited ? "has no quota" : $"may have {Words(ReportMapper.Report(limits))}";
                 if (parsed.GetValue(options.Json))
                     Report.Json(new DoneReport("quota", what), ReportJson.Default.DoneReport);
                 else
-                    Console.WriteLine($"Tenant {tenant} {what} from now on; its existing memory is kept.");
+                    Console.WriteLine(
+                        $"Tenant {tenant} {what} from now on; it keeps its data, but its caches shrink to fit."
+                    );
             }
         );
         return command;
@@ -94,16 +98,18 @@ internal static partial class TenantCommands
         return string.Join(", ", said);
     }
 
-    private static long Size(string? text) =>
-        text is null or NoLimit ? Quota.None
+    private static long? Size(string? text) =>
+        text is null ? null
+        : text == NoLimit ? Quota.None
         : ByteSize.TryParse(text, out long bytes) ? bytes
         : throw new CommandFailedException(
             ExitCode.Usage,
             $"--memory: '{text}' is not valid; expected {ByteSize.Expected}, or {NoLimit}"
         );
 
-    private static long Number(string option, string? text) =>
-        text is null or NoLimit ? Quota.None
+    private static long? Number(string option, string? text) =>
+        text is null ? null
+        : text == NoLimit ? Quota.None
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number
         : throw new CommandFailedException(
             ExitCode.Usage,

@@ -1,3 +1,5 @@
+using Rum.Core.Council;
+
 namespace Rum.Cli.Files;
 
 /// <summary>A file on the silos, as a command line names it.</summary>
@@ -26,7 +28,10 @@ internal sealed record RemotePath(string Directory, string File)
 
     public static bool IsRemote(string text) => text.StartsWith(Prefix, StringComparison.Ordinal);
 
-    public static string WithoutPrefix(string text) => IsRemote(text) ? text[Prefix.Length..] : text;
+    public static string WithoutPrefix(string text) =>
+        IsRemote(text) && !IsGranted(text) ? text[Prefix.Length..] : text;
 
-    public override string ToString() => $"{Prefix}{Directory}/{File}";
+    public override string ToString() => $"{(IsGranted(Directory) ? "" : Prefix)}{Directory}/{File}";
+
+    private static bool IsGranted(string text) => text.StartsWith(Grant.Prefix, StringComparison.Ordinal);
 }

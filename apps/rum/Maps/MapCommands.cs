@@ -27,7 +27,11 @@ internal static class MapCommands
 
     private static ExampleCommand BuildList()
     {
-        var command = new ExampleCommand("list", "List the maps of all tenants, largest first", "rum map list");
+        var command = new ExampleCommand(
+            "list",
+            "List your tenant's maps, largest first; an operator sees all",
+            "rum map list"
+        );
         ClusterOptions options = new ClusterOptions().AddTo(command);
         command.SetAction(
             async (parsed, cancellation) =>

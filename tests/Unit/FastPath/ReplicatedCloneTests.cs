@@ -91,6 +91,25 @@ public sealed unsafe class ReplicatedCloneTests
         Assert.False(FrameRights.Permit(web, &header, null));
     }
 
+    [Fact]
+    public void A_grant_admits_only_reads_of_its_own_tenant_and_segment()
+    {
+        KeyOwner lab = new(1),
+            web = new(2);
+        var policy = new SealPolicy(null!, SealRule.Require);
+        policy.Allow([new(web, new(lab.Mark(1)))]);
+        Assert.Equal([FrameType.Read], Enum.GetValues<FrameType>().Where(type => Permits(web, type, lab.Mark(1))));
+        Assert.False(Permits(web, FrameType.Read, lab.Mark(2)) || Permits(new(3), FrameType.Read, lab.Mark(1)));
+        policy.Allow([]);
+        Assert.False(Permits(web, FrameType.Read, lab.Mark(1)));
+
+        bool Permits(KeyOwner sender, FrameType type, ulong segment)
+        {
+            var header = new FrameHeader { Type = type, Segment = segment };
+            return FrameRights.Permit(sender, &header, null, policy);
+        }
+    }
+
     private static ClusterView View(Cluster cluster, uint epoch, ReplicaState second)
     {
         Member[] members = [.. cluster.View(epoch).Members];

@@ -5,7 +5,7 @@ internal sealed class Holder : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
 
-    public Holder(TestCluster cluster, string? library = null)
+    public Holder(TestCluster cluster, string? library = null, string? key = null)
     {
         Needs.Userfaultfd();
         Process = NativeProgram.Start(
@@ -13,7 +13,7 @@ internal sealed class Holder : IDisposable
             new()
             {
                 ["RUM_MACHINES"] = cluster.Machines,
-                ["RUM_KEY_FILE"] = cluster.KeyFile ?? "",
+                ["RUM_KEY_FILE"] = key ?? cluster.KeyFile ?? "",
                 ["RUM_CACHE"] = "1M",
                 ["RUM_START_TIMEOUT"] = "60",
                 ["LD_LIBRARY_PATH"] = library ?? "",

@@ -5,6 +5,8 @@
  *   write NAME, read NAME         opens one
  *   clone NAME                    begins a draft from one
  *   fill NAME 0 BYTE, check NAME 0 BYTE, flush NAME, publish NAME, close NAME
+ *   follow NAME                   opens the next published version
+ *   grant NAME 0 0 TENANT, revoke NAME 0 0 TENANT
  *   fork                          starts a child that lives until stdin closes
  */
 #include <poll.h>
@@ -21,6 +23,7 @@ typedef struct {
     char name[WORD_MAX];
     unsigned char *memory;
     size_t size;
+    uint64_t version;
 } mapping;
 
 static mapping mappings[NAMES_MAX];
@@ -74,6 +77,12 @@ static int obey(const char *verb, mapping *it, size_t mib, int byte, const char 
     if (!strcmp(verb, "flush")) return rum_flush(it->memory, it->size);
     if (!strcmp(verb, "publish")) return rum_publish(it->memory, NULL);
     if (!strcmp(verb, "close")) return rum_close(it->memory);
+    if (!strcmp(verb, "grant")) return rum_grant(it->name, silo);
+    if (!strcmp(verb, "revoke")) return rum_revoke(it->name, silo);
+    if (!strcmp(verb, "follow")) {
+        void *next = rum_open_next(it->name, &it->version, &it->size, -1);
+        return next == NULL ? -1 : (it->memory = next, 0);
+    }
     if (!strcmp(verb, "fork")) return start_child();
     it->memory = !strcmp(verb, "clone") ? rum_draft_clone(it->name, &it->size)
                                         : rum_open(it->name, verb[0] == 'w' ? RUM_WRITE : RUM_READ, &it->size);

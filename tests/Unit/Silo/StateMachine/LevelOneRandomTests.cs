@@ -106,7 +106,7 @@ public sealed class LevelOneRandomTests
         public void Check()
         {
             Council.Machine.Verify();
-            Assert.True(TenantCodec.TryReadExport(Council.Machine.ExportTenants(), out TenantEntry[]? tenants));
+            Assert.True(TenantCodec.TryReadExport(Council.Machine.ExportTenants(), out TenantEntry[]? tenants, out _));
             foreach (TenantEntry tenant in tenants)
             {
                 Assert.True(tenant.Generation >= _generations.GetValueOrDefault(tenant.Name));

@@ -32,7 +32,7 @@ public sealed class OperatorDataTests
         Assert.All([named, anonymous, clone], static it => Assert.False(Shop.MayUse(it)));
         Assert.Equal(RumError.NotFound, _council.Open(_shop, "payroll", OpenMode.Read).Error);
         Assert.Equal(RumError.NotFound, _council.Say(new Free(_shop, default, Payroll)).Error);
-        Assert.Equal(RumError.Forbidden, _council.Say(new Free(_shop, named, default)).Error);
+        Assert.Equal(RumError.NotFound, _council.Say(new Free(_shop, named, default)).Error);
 
         SegmentId own = _council.Allocate(_shop, 1, "payroll").Segment;
         _council.Reload();

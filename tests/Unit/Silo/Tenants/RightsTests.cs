@@ -114,6 +114,8 @@ public sealed class RightsTests
             new ListGateways(),
             new ShowSegment(default, new SegmentId(Web.Mark(7))),
             new GetLastWriter(new SegmentId(Web.Mark(7))),
+            new CommandRequest(default, new Free(default, new SegmentId(Web.Mark(7)), default)),
+            new CommandRequest(default, new SetCopies(default, 1, [new(Web.Mark(7))])),
         ];
         CouncilRequest[] operators =
         [
@@ -128,13 +130,12 @@ public sealed class RightsTests
             new CommandRequest(default, new Open(nobodys, Orders, OpenMode.Read)),
             new Heartbeat(another),
             new WatchExit(another, 1),
-            new ListSessions(default, 1),
-            new ListSegments(default, 1),
-            new ShowSegment(Orders, default),
-            new ShowSegment(Orders, new SegmentId(Web.Mark(7))),
-            new ShowSegment(default, new SegmentId(Shop.Mark(7))),
+            new CommandRequest(default, new Free(default, new SegmentId(Shop.Mark(7)), default)),
+            new CommandRequest(default, new SetCopies(default, 1, [])),
+            new CommandRequest(default, new SetCopies(default, 1, [new(Web.Mark(7)), new(7)])),
+            new CommandRequest(default, new SetGrant(another, "orders", "web", true)),
+            new CommandRequest(default, new ImportGrants([])),
             new GetLastWriter(new SegmentId(Shop.Mark(7))),
-            new ListTenants(),
             new ReadMembership(),
             new CommandRequest(default, new SetPlane(PlaneChoice.Default)),
             new CommandRequest(default, new BindTenant("web", Shop)),
@@ -161,6 +162,8 @@ public sealed class RightsTests
             new CountHeartbeats([]),
             new ReviewSessions([]),
             new RenewLeases([]),
+            new GetReaders(),
+            new GetQuota(Shop),
             new GetDrops(silo, life, 0),
         ];
         Assert.All(tenants, request => Assert.Null(Rights.Objection(Web, request)));
@@ -175,6 +178,9 @@ public sealed class RightsTests
         var opened = (CommandRequest)
             Rights.As(Web, new CommandRequest(default, new OpenSession(1, "shop", "", 0) { Owner = Shop }));
         Assert.Equal(Web, ((OpenSession)opened.Command).Owner);
+        var grant = new CommandRequest(default, new SetGrant(default, "orders", "web", true) { Owner = Shop });
+        Assert.Equal(Web, ((SetGrant)((CommandRequest)Rights.As(Web, grant)).Command).Owner);
+        Assert.Equal(Web, Rights.As(Web, new ListSessions(default, 1)).Asker);
     }
 
     /// <summary>What a name's number is stands in the numbers of segments that are stored: it never changes.</summary>

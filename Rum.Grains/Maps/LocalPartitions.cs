@@ -27,10 +27,12 @@ internal sealed class LocalPartitions : IDisposable
     private readonly ConcurrentDictionary<PartitionId, MapPartition> _partitions = new();
     private readonly MapStorage _storage;
     private readonly MapCensus _census;
+    private readonly GrainCouncil _council;
+    private QuotaWatch? _quotas;
 
-    public LocalPartitions(SiloNode node, MapStorage storage)
+    public LocalPartitions(SiloNode node, MapStorage storage, GrainCouncil council)
     {
-        (_storage, _census) = (storage, node.Maps);
+        (_storage, _census, _council) = (storage, node.Maps, council);
         node.Metrics.ReadMaps = ReadMetrics;
     }
 
@@ -42,6 +44,11 @@ internal sealed class LocalPartitions : IDisposable
         lock (_partitions)
         {
             _census.Count = Count;
+            if (id.Owner.IsTenant && _quotas is null)
+            {
+                _quotas = new QuotaWatch(_council, () => _partitions.Values);
+                _ = Task.Run(_quotas.RunAsync);
+            }
             MapCounters? counters = null;
             for (int index = 0; index < MapLimits.Partitions; index++)
                 counters ??= Find(id with { Index = index })?.Counters;
@@ -54,6 +61,7 @@ internal sealed class LocalPartitions : IDisposable
     /// <summary>Stops the upkeep of activations that Orleans dropped without deactivating them.</summary>
     public void Dispose()
     {
+        _quotas?.Dispose();
         foreach (MapPartition partition in _partitions.Values)
             _ = partition.CloseAsync();
         _partitions.Clear();

@@ -42,6 +42,9 @@ internal sealed class MapPartition
     /// <summary>Null unless its table is open.</summary>
     public PartitionSize? Size => _table?.Size;
 
+    /// <summary>Whether it is known to have cache entries.</summary>
+    public bool CanEvict => _table?.CanEvict == true;
+
     /// <inheritdoc cref="PartitionSegment.Number"/>
     public Core.SegmentId Segment => _segment.Number;
 

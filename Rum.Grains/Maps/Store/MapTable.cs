@@ -32,6 +32,8 @@ internal sealed class MapTable
     public PartitionSize Size =>
         new(_pages.Totals.Entries, (long)_pages.Space.Pages * Layout.PageSize, _pages.Totals.DurableBytes);
 
+    public bool CanEvict => _pages.Totals.EvictableBytes > 0;
+
     /// <summary>The least time between two rounds of upkeep, each of which looks at every bucket.</summary>
     public long UpkeepIntervalMs => 2000 + (_pages.Log.Buckets.Count / 16);
 

@@ -10,7 +10,7 @@ namespace Rum.Grains.Dashboard;
 /// <summary>The state of segment and session grains for the dashboard, read from the council. Any thread.</summary>
 internal sealed class GrainStates(SiloNode node, GrainCouncil council)
 {
-    /// <summary>A segment by its grain's key, its number or its name.</summary>
+    /// <summary>A segment by its grain's key, its number or its name; a map by its first partition.</summary>
     public async Task<Dictionary<string, object>> OfSegmentAsync(string id)
     {
         CouncilAnswer answer = await FindAsync(id);
@@ -77,7 +77,16 @@ internal sealed class GrainStates(SiloNode node, GrainCouncil council)
                 is { Error: not RumError.NotFound } numbered
         )
             return numbered;
-        return await council.AskAsync(new ShowSegment(SegmentKey.FromName(id).Value, default) { WithTags = true });
+        CouncilAnswer named = await council.AskAsync(
+            new ShowSegment(SegmentKey.FromName(id).Value, default) { WithTags = true }
+        );
+        if (named.Error != RumError.NotFound || id.Length > GetUsage.SearchLengthMax)
+            return named;
+        // The key of a map's partition or of a directory is not the hash of that name.
+        var search = new GetUsage(GetUsage.RowsMax, WithNames: true) { Search = id };
+        return UsageReport.Of(await council.AskAsync(search))?.Data.FirstOrDefault(it => it.Name == id) is { } data
+            ? await council.AskAsync(new ShowSegment(UInt128.Zero, new SegmentId(data.Segment)) { WithTags = true })
+            : named;
     }
 
     private async Task<(SessionInfo? Info, string Why)> FindAsync(SessionId session)

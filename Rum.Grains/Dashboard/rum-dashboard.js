@@ -114,8 +114,20 @@
     field.dispatchEvent(new Event(event, { bubbles: true }));
   }
 
+  // Grain Details shows JSON that escapes all but ASCII. What is invisible stays escaped.
+  function showNames() {
+    for (const { firstChild: text } of document.querySelectorAll('#content .card pre')) {
+      const plain = text?.nodeValue?.replace(/\\\\|(?:\\u[0-9a-f]{4})+/gi, escaped => {
+        const decoded = JSON.parse(`"${escaped}"`);
+        return /\p{C}/u.test(decoded) ? escaped : JSON.stringify(decoded).slice(1, -1);
+      });
+      if (text && plain && plain !== text.nodeValue) text.nodeValue = plain;
+    }
+  }
+
   // The dashboard replaces its content with each page.
   function attach() {
+    showNames();
     if (!link.isConnected) document.querySelector('#menu li:last-child')?.before(link);
     if (!banner.isConnected) document.querySelector('#content')?.before(banner);
     const content = document.querySelector('#content .app-content > .container-fluid');
@@ -160,7 +172,7 @@
       // Orleans' error rate says nothing about the memory.
       '.info-box:has(.fa-bug, .fa-bugs) .info-box-text::after { content: " of grain calls"; }',
       '#content .card pre { padding: 1rem; white-space: pre-wrap; overflow-wrap: anywhere; }'));
-    new MutationObserver(attach).observe(document.body, { childList: true, subtree: true });
+    new MutationObserver(attach).observe(document.body, { childList: true, characterData: true, subtree: true });
     showPage();
     repeat(() => health.refresh().then(showSilos));
     repeat(refreshUsage);

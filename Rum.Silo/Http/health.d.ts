@@ -2,6 +2,7 @@
 
 interface ClusterHealth {
   level: string; summary: string; problems: string[]; failures: string[]; warnings: string[]; silos: SiloHealth[];
+  returns: string[]; returned_time_ms: number;
 }
 
 interface SiloHealth {

@@ -20,6 +20,12 @@ internal sealed record ClusterHealth(
 {
     private const long VoterAwayMs = 3000;
 
+    /// <summary>Which data went back to a snapshot in the last day.</summary>
+    public IReadOnlyList<string> Returns { get; init; } = [];
+
+    /// <summary>When the last of that data did, in Unix milliseconds. A viewer acknowledges this time.</summary>
+    public long ReturnedTimeMs { get; init; }
+
     public static ClusterHealth Of(ClusterReport cluster)
     {
         IReadOnlyList<string> problems = Reporting.Problems.Of(cluster);
@@ -39,7 +45,11 @@ internal sealed record ClusterHealth(
             where silo.Condition != "left"
             group silo by silo.Condition into same
             select $"{(same.Count() == 1 ? $"{same.First().Name} is" : $"{same.Count()} silos are")} {same.Key}";
-        return new(level, string.Join("; ", states.Prepend(effect)), problems, failures, cluster.Warnings, silos);
+        return new(level, string.Join("; ", states.Prepend(effect)), problems, failures, cluster.Warnings, silos)
+        {
+            Returns = [.. RecoveryReports.WentBack(cluster.Recovery, DateTimeOffset.UtcNow - TimeSpan.FromDays(1))],
+            ReturnedTimeMs = cluster.Recovery?.Recovered.Max(static it => it.RecoveredTimeMs) ?? 0,
+        };
     }
 
     private static IEnumerable<string> FailuresOf(ClusterReport cluster)

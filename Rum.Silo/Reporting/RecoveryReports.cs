@@ -81,9 +81,7 @@ internal static class RecoveryReports
                 "risk",
                 PowerCutCost(cluster.Recovery is { } known ? known.PowerCutTimeMs : cluster.LastSnapshot?.TimeMs, now)
             ),
-            .. cluster.Recovery is null
-                ? []
-                : WentBack(cluster.Recovery, now).Select(static line => ("recovery", line)),
+            .. WentBack(cluster.Recovery, now - ShownFor).Select(static line => ("recovery", line)),
         ];
 
     public static IEnumerable<(Metric Metric, long Value)> Metrics(RecoveryReport report)
@@ -130,9 +128,9 @@ internal static class RecoveryReports
         }
     }
 
-    private static IEnumerable<string> WentBack(RecoveryReport report, DateTimeOffset now) =>
-        report
-            .Recovered.Where(it => now.ToUnixTimeMilliseconds() - it.RecoveredTimeMs < ShownFor.TotalMilliseconds)
+    public static IEnumerable<string> WentBack(RecoveryReport? report, DateTimeOffset since) =>
+        (report?.Recovered ?? [])
+            .Where(it => it.RecoveredTimeMs > since.ToUnixTimeMilliseconds())
             .Reverse()
             .GroupBy(static it => (it.Snapshot, it.SnapshotTimeMs))
             .Take(LinesMax)

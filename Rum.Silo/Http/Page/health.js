@@ -2,7 +2,8 @@
 'use strict';
 // eslint-disable-next-line no-unused-vars -- the scripts of both pages use it
 const RumHealth = (() => {
-  const { make, update, bar, badge, clock } = RumParts;
+  const { make, update, bar, badge, button, clock } = RumParts;
+  const ACKNOWLEDGED = 'rum-acknowledged-return';
   const capital = (/** @type {string} */ text) => text.replace(/^./, first => first.toUpperCase());
   const COMMAND = new RegExp(
     String.raw`\b(rum (?:status|cluster security require|silo [a-z]+ [\w.:-]*\w(?: max)?|`
@@ -27,6 +28,11 @@ const RumHealth = (() => {
     /** @param {() => Promise<ClusterHealth>} ask */
     constructor(ask) {
       this.#ask = ask;
+      this.element.addEventListener('click', ({ target }) => {
+        if (!(target instanceof HTMLButtonElement)) return;
+        localStorage.setItem(ACKNOWLEDGED, target.value);
+        this.#show();
+      });
     }
 
     /** @param {Impact[]} affected */
@@ -64,7 +70,11 @@ const RumHealth = (() => {
         ]);
       } else if (it) {
         const affected = it.level === 'healthy' ? [] : this.#affected;
-        this.#draw(it.level, it.summary, [
+        const returns = it.returned_time_ms > Number(localStorage.getItem(ACKNOWLEDGED)) ? it.returns : [];
+        const level = returns.length && it.level === 'healthy' ? 'warning' : it.level;
+        this.#draw(level, it.summary + (returns.length ? '; data went back to a snapshot' : ''), [
+          ...returns.map(text => make('li', 'health-impact', `${capital(text)}. Later changes are lost. `,
+            button('acknowledge', `${it.returned_time_ms}`, 'Acknowledge'))),
           ...affected.map(impact => make('li', 'health-impact', impact.text)),
           ...[...it.problems, ...it.failures].map(text => make('li', '', ...withCommands(capital(text)))),
           ...it.warnings.map(text => make('li', 'health-note', capital(text))),

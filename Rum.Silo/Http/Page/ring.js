@@ -71,8 +71,8 @@ const RumRing = (() => {
   return class {
     #panel = new Panel();
     element = this.#panel.element;
-    /** @type {{ title: string, segments: string[] }} */
-    #chosen = { title: '', segments: [] };
+    /** @type {{ title: string, segments: () => string[] }} */
+    #chosen = { title: '', segments: () => [] };
     #ask;
     #silos;
 
@@ -82,7 +82,7 @@ const RumRing = (() => {
       this.#silos = silos;
     }
 
-    /** @param {string} title @param {string[]} segments */
+    /** @param {string} title @param {() => string[]} segments */
     async choose(title, segments) {
       this.#chosen = { title, segments };
       await this.refresh();
@@ -92,7 +92,7 @@ const RumRing = (() => {
     async refresh() {
       const chosen = this.#chosen;
       try {
-        const ring = await this.#ask(new URLSearchParams(chosen.segments.map(it => ['segment', it])));
+        const ring = await this.#ask(new URLSearchParams(chosen.segments().map(it => ['segment', it])));
         if (chosen === this.#chosen) this.#show(ring, chosen.title);
       } catch (error) {
         this.#panel.fail(/** @type {Error} */ (error).message);
@@ -109,12 +109,12 @@ const RumRing = (() => {
         make('span', '',
           svg('svg', { width: 16, height: 10 }, svg('rect', { width: 10, height: 10, fill: paint(it.id) })),
           `${it.name} `, dead.has(it.id) ? badge('dead') : ''),
-        `${(100 * it.shards / ring.primaries.length).toFixed(1)}%`, count(it.shards), count(it.extents),
+        `${(100 * it.shards / ring.primaries.length).toFixed(1)}%`, plural(it.shards, 'shard'), count(it.extents),
       ]);
       const rest = ring.silos.length - rows.length;
       this.#panel.show(make('div', 'ring', drawing(ring, paint), make('div', '',
         make('p', '', ...caption(ring, title)),
-        table(['Silo', '>Share', '>Shards', ...title ? ['>Extents'] : []], rows),
+        table(['Silo', '>Share', '>Primary of', ...title ? ['>Extents'] : []], rows),
         make('small', '', rest ? `The ring also shows ${plural(rest, 'more silo')}. ` : '',
           'Outside: a sample of the shards by hash, colored by their primary. Inside: each silo’s share.'))));
     }

@@ -44,8 +44,10 @@ const RumUsage = (() => {
 
   function tenantRow(/** @type {TenantUsage} */ it) {
     const used = it.quota_used_bytes ?? 0;
-    const quota = it.quota_bytes === null ? ['none']
-      : [`${bytes(used)} of ${bytes(it.quota_bytes)}`, bar(it.quota_bytes, { other: used })];
+    const quota = it.quota_bytes === null ? ['none'] : [
+      noted(`${bytes(used)} of ${bytes(it.quota_bytes)}`, used > it.quota_bytes ? 'above its quota' : ''),
+      bar(it.quota_bytes, used > it.quota_bytes ? { over: used } : { other: used }),
+    ];
     return [it.name || 'no tenant', bytes(it.bytes), bytes(it.program_bytes), bytes(it.data_bytes), ...quota];
   }
 
@@ -65,12 +67,17 @@ const RumUsage = (() => {
     health ? make('span', '', name, ' ', badge(health, HEALTH.get(health))) : name;
   const duration = (/** @type {number} */ seconds) => seconds < 120 ? `${seconds} s`
     : seconds < 7200 ? `${Math.ceil(seconds / 60)} min` : `${Math.ceil(seconds / 3600)} h`;
-  const locate = (/** @type {string} */ title, /** @type {string[]} */ segments) =>
-    Object.assign(button('locate', segments.join(), 'locate'), { title });
+  // Named data gets other segments when it is restored or published.
+  const identity = (/** @type {DataUsage} */ it) => [it.tenant, it.kind, dataName(it)].join('/');
 
-  // A leader before 0.4 reports only the silence.
+  function locate(/** @type {string} */ title, /** @type {string[]} */ segments, data = '') {
+    const element = Object.assign(button('locate', segments.join(), 'locate'), { title });
+    element.dataset.data = data;
+    return element;
+  }
+
   function lifecycle(/** @type {ProgramUsage} */ it) {
-    if (it.state !== 'unresponsive' && !it.silent_seconds) return noted('active', 'freed at its exit');
+    if (it.state !== 'unresponsive') return noted('active', 'freed at its exit');
     const freed = typeof it.freed_in_seconds === 'number' ? `; freed within ${duration(it.freed_in_seconds)}` : '';
     return noted(badge('unresponsive'), `for ${duration(it.silent_seconds)}${freed}`);
   }
@@ -90,8 +97,9 @@ const RumUsage = (() => {
       id: 'usage-search', type: 'search', maxLength: 255, ariaLabel: 'Search programs and named data',
       placeholder: 'Search by name, tenant, host, user or label',
     });
-    /** Shows segments on the ring. @type {(title: string, segments: string[]) => void} */
+    /** Shows segments on the ring. @type {(title: string, segments: () => string[]) => void} */
     locate = () => {};
+    #located = { data: '', segments: [''] };
     #panels = [new Panel(this.#search), new Panel(), new Panel()];
     memory = this.#panels[0].element;
     programs = this.#panels[1].element;
@@ -119,11 +127,17 @@ const RumUsage = (() => {
         if (typeof usage === 'string') panel.fail(usage);
         else panel.show(...contents[i].call(this, usage));
       }
-      return typeof usage === 'string' ? null : usage;
+      if (typeof usage === 'string') return null;
+      const located = usage.data.find(it => identity(it) === this.#located.data);
+      if (located) this.#located.segments = located.segments;
+      return usage;
     }
 
     async #press(/** @type {HTMLButtonElement} */ pressed) {
-      if (pressed.name === 'locate') return this.locate(pressed.title, pressed.value.split(','));
+      if (pressed.name === 'locate') {
+        this.#located = { data: pressed.dataset.data ?? '', segments: pressed.value.split(',') };
+        return this.locate(pressed.title, () => this.#located.segments);
+      }
       if (pressed.name === 'program') this.#chosen = pressed.value;
       else if (this.#rows < ROWS_ALL) this.#rows = ROWS_ALL;
       else this.#search.focus();
@@ -201,7 +215,8 @@ const RumUsage = (() => {
       ];
       return make('div', 'usage-detail',
         make('p', '', make('strong', '', `${programName(program)}. `),
-          program.paging?.advice ?? 'It has sent no statistics lately. Programs send them from version 0.3 on.'),
+          program.paging?.advice ?? (program.state === 'unresponsive'
+            ? 'It is unresponsive, so it sends no statistics.' : 'It has sent no statistics lately.')),
         make('div', 'usage-charts', ...charts),
         make('small', '', ...links, ...segments.length
           ? [' (', locate(programName(program), segments.map(it => it.segment)), ')'] : []));
@@ -219,7 +234,7 @@ const RumUsage = (() => {
           facts(it) && make('small', '', facts(it))),
         bytes(it.bytes), it.kind, it.tenant, users(it),
         bytes(it.size_bytes), `${it.copies}`, it.created_time_ms ? age(it.created_time_ms) : 'unknown',
-        locate(dataName(it), it.segments ?? [it.segment]),
+        locate(dataName(it), it.segments, identity(it)),
       ]);
       const heads = ['Name', '>Memory', 'Kind', 'Tenant', 'Open in', '>Size', '>Copies', '>Created', '>'];
       return [table(heads, rows, usage.other_data)];

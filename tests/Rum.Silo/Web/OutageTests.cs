@@ -6,6 +6,8 @@ namespace Rum.Tests.Web;
 /// <summary>Both pages, behind a proxy's prefix, while a cluster of three goes from healthy to damaged.</summary>
 public sealed class OutageTests : IDisposable
 {
+    private const int Width = 1280;
+
     // The elements that are painted red or green, other than those that show health.
     private const string RedOrGreen = """
         all => all.filter(it => !it.closest('[data-health], [data-kind=silent], [data-kind=heard]')
@@ -42,9 +44,10 @@ public sealed class OutageTests : IDisposable
         await FillMapAsync();
         await using var proxy = new PrefixProxy(_silos.Address(0).Port + 80);
         await proxy.StartAsync();
-        await using Browser browser = await Browser.OpenAsync(new Uri($"{proxy.Address}/rum/"), width: 1280);
+        await using Browser browser = await Browser.OpenAsync(new Uri($"{proxy.Address}/rum/"), Width);
         _pages["rum"] = browser.Page;
         _pages["dashboard"] = await browser.Page.Context.NewPageAsync();
+        _pages["dashboard"].PageError += (_, error) => browser.Complaints.Add(error);
         await _pages["dashboard"].GotoAsync($"{proxy.Address}/dashboard");
 
         await BothSayAsync("#rum-health", "^Healthy: .*3 silos are up");
@@ -54,7 +57,7 @@ public sealed class OutageTests : IDisposable
         await BothSayAsync(".ring", @"catalog spans 5 extents(.*silo-\d\s+3\d\.\d%\t[\d,]+\t5){3}");
         Assert.Equal(15, await browser.Page.Locator(".ring-mark circle").CountAsync());
         Assert.Empty(await browser.Page.Locator("body *").EvaluateAllAsync<string[]>(RedOrGreen));
-        await ShootAsync("healthy");
+        await ShootAsync("healthy", 390, 960, 1400);
 
         using (var council = _silos.Council())
             await TestCluster.OpenSessionAsync(council, leaseMs: 1000);
@@ -63,6 +66,11 @@ public sealed class OutageTests : IDisposable
         await BothSayAsync("#silos, #rum-silos", @"silo-2[^\t]*\t?dead\s+no heartbeat for");
         await BothSayAsync("#sessions, #rum-sessions", @"unresponsive\s+for \d+ \w+; freed within \d+ min");
         await Eventually.Async(async () => (await _silos.StatusAsync()).Shards.Learning == 0, "the repair ends");
+        string used = Regex
+            .Match((await _silos.RumAsync("status")).Succeeded(), @"capacity (.* of 2 GiB)")
+            .Groups[1]
+            .Value;
+        await BothSayAsync(".usage-sum", $"^{Regex.Escape(used)}\\s");
         await ShootAsync("degraded");
 
         await (
@@ -75,7 +83,7 @@ public sealed class OutageTests : IDisposable
         await BothSayAsync("#segments, #rum-segments", "scratch pages lost");
         await LocateAsync("scratch");
         await BothSayAsync(".ring", @"scratch spans 8 extents.*\d lost");
-        await ShootAsync("damaged");
+        await ShootAsync("damaged", 390, 960, 1400);
         string status = (await RumProcess.RunAsync("status", "--machines", _silos.Machines)).Output;
         Assert.Matches("(?s)\nhealth +damaged: data is lost.*\naffects +Pages are lost in segment 'scratch'", status);
 
@@ -93,6 +101,30 @@ public sealed class OutageTests : IDisposable
         await BothSayAsync("#segments, #rum-segments", "Old data from .*catalog");
         await ShootAsync("unknown");
         Assert.Empty(browser.Complaints);
+    }
+
+    [Fact]
+    [Trait("kind", "long")]
+    public async Task AReturnToASnapshotIsShownUntilItIsAcknowledged()
+    {
+        Browser.Require();
+        using var silo = new TestCluster(1, "--plane", "orleans");
+        await silo.StartAllAsync();
+        await using (RumClient client = await RumClient.ConnectAsync(new RumClientOptions { Machines = silo.Machines }))
+            await (await client.AllocateAsync(1 << 20, RumAllocation.Named("größe <1>"))).DisposeAsync();
+        (await silo.RumAsync("snapshot", "create", "nightly")).Succeeded();
+        await silo.RestartAsync(0);
+        string address = $"http://127.0.0.1:{silo.Address(0).Port + 80}";
+        await using Browser browser = await Browser.OpenAsync(new Uri($"{address}/rum"), Width);
+        _pages["rum"] = browser.Page;
+        IPage dashboard = _pages["dashboard"] = await browser.Page.Context.NewPageAsync();
+        await dashboard.GotoAsync($"{address}/dashboard/?segment={Uri.EscapeDataString("größe <1>")}#/grainDetails");
+
+        await BothSayAsync("#rum-health", "^Warning: .*größe <1>.* went back to snapshot nightly");
+        await Assertions.Expect(dashboard.Locator("#content pre")).ToContainTextAsync("\"größe <1>\"");
+        await ShootAsync("returned");
+        await browser.Page.ClickAsync("button[name=acknowledge]");
+        await BothSayAsync("#rum-health", "^Healthy: (?!.*nightly)");
     }
 
     private Task StartAsync(int silo)
@@ -133,14 +165,23 @@ public sealed class OutageTests : IDisposable
             await page.ClickAsync($"button[name=locate][title={name}]");
     }
 
-    private async Task ShootAsync(string state)
+    private async Task ShootAsync(string state, params int[] otherWidths)
     {
         foreach ((string name, IPage page) in _pages)
         {
-            await page.EvaluateAsync("scrollTo({ top: 0, behavior: 'instant' })");
-            await page.ScreenshotAsync(
-                new() { Path = Path.Combine(PageTests.Screenshots, $"{state}-{name}.png"), FullPage = true }
-            );
+            foreach (int width in otherWidths.Append(Width))
+            {
+                await page.SetViewportSizeAsync(width, 900);
+                await Eventually.Async(
+                    () => page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"),
+                    $"/{name} fits {width} px"
+                );
+                if (name == "dashboard" && otherWidths.Length > 0)
+                    Assert.True(await page.Locator("#content .info-box, #menu li").CountAsync() > 8);
+                await page.EvaluateAsync("scrollTo({ top: 0, behavior: 'instant' })");
+                string file = $"{state}-{name}{(width == Width ? "" : $"-{width}")}.png";
+                await page.ScreenshotAsync(new() { Path = Path.Combine(PageTests.Screenshots, file), FullPage = true });
+            }
         }
     }
 }

@@ -18,6 +18,7 @@ internal sealed class CommandCouncil : IDisposable
     private readonly SiloAddresses _addresses;
     private readonly string? _machines;
     private RemoteCouncil _council;
+    private bool _wasAnswered;
 
     /// <summary>
     /// Asks at these addresses. <paramref name="machines"/>: the file that names them, if any; a message says how to
@@ -55,7 +56,7 @@ internal sealed class CommandCouncil : IDisposable
             ? Checked<T>(answer)
             : throw new CommandFailedException(
                 ExitCode.NoSilo,
-                $"{why}\nThe request was accepted, and the silos may still complete it. Check with: rum status"
+                $"{why}\nThe silos may still complete the request. Check with: rum status"
             );
 
         async Task<(CouncilAnswer?, string)> TryAskAsync()
@@ -82,7 +83,9 @@ internal sealed class CommandCouncil : IDisposable
     {
         try
         {
-            return await _council.AskAsync(request, _cancellation);
+            CouncilAnswer answer = await _council.AskAsync(request, _cancellation);
+            _wasAnswered = true;
+            return answer;
         }
         catch (CouncilUnreachableException e)
             when (e.WantsKey && ProcessKeys.Policy is null && NearbyKeys.Find(_addresses.Current) is { } key)
@@ -153,7 +156,11 @@ internal sealed class CommandCouncil : IDisposable
     {
         for (string said = ""; ; await Task.Delay(Pause, _cancellation))
         {
-            Result result = (await AskAsync<CommandAnswer>(new CommandRequest(id, command))).Result;
+            // Once the council is known to exist, an election is waited out. The command itself may cause one.
+            var request = new CommandRequest(id, command);
+            Result result = (
+                await (_wasAnswered ? AskProgressAsync<CommandAnswer>(request) : AskAsync<CommandAnswer>(request))
+            ).Result;
             if (result.Error == RumError.None || accepted.Contains(result.Error))
                 return result;
             // A session's request has one answer, however often it is asked for.

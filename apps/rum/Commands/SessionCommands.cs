@@ -88,7 +88,12 @@ internal static class SessionCommands
 
     private static ExampleCommand BuildList()
     {
-        var command = new ExampleCommand("list", "List open sessions", "rum session list", "rum session list --json");
+        var command = new ExampleCommand(
+            "list",
+            "List your tenant's sessions; an operator sees all",
+            "rum session list",
+            "rum session list --json"
+        );
         ClusterOptions options = new ClusterOptions().AddTo(command);
         Lines lines = new Lines().AddTo(command);
         command.SetAction(
@@ -151,7 +156,7 @@ internal static class SessionCommands
                 ">id",
                 new Column("tenant") { Spare = 2, Cut = Cut.Last },
                 new Column("lease", Right: true) { Spare = 4 },
-                ">silent",
+                ">unresponsive",
                 ">anonymous",
                 new Column("segments", Right: true) { Spare = 3 },
                 new Column("user@host") { Spare = 1, Cut = Cut.First },

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Rum.Cli.Commands;
+using Rum.Cli.Output;
 using Rum.Core.Council;
 using Rum.FastPath.Drivers.Dpdk;
 using Rum.Silo.Http;
@@ -59,7 +60,9 @@ internal static class ClusterCheck
     {
         string states = string.Join(
             ", ",
-            silos.GroupBy(static silo => silo.State).Select(static state => $"{state.Count()} {state.Key}")
+            silos
+                .GroupBy(static silo => silo.State)
+                .Select(static state => $"{state.Count()} {StatusText.Word(state.Key)}")
         );
         string[] silent =
         [

@@ -10,8 +10,8 @@ namespace Rum.Cli.Output;
 internal static class StatusText
 {
     /// <summary>
-    /// The cluster in lines of a width, with the sessions that are silent; at most <paramref name="silosMax"/> silos in
-    /// the table.
+    /// The cluster in lines of a width, with the sessions that are unresponsive; at most <paramref name="silosMax"/>
+    /// silos in the table.
     /// </summary>
     public static IEnumerable<string> Lines(
         ClusterReport cluster,
@@ -52,6 +52,9 @@ internal static class StatusText
             };
     }
 
+    /// <summary>What people read for a silo's state in JSON.</summary>
+    internal static string Word(string state) => state == "silent" ? "unresponsive" : state;
+
     private static IEnumerable<(string, string)> Of(
         ClusterReport cluster,
         ClusterHealth health,
@@ -62,7 +65,7 @@ internal static class StatusText
             ("health", $"{health.Level}: {health.Summary}"),
             ("silos", Silos(cluster)),
             (
-                "room",
+                "capacity",
                 $"{ByteSize.Format(cluster.ChargedBytes)} of {ByteSize.Format(cluster.CapacityBytes)} "
                     + $"allocated{SiloUse.Words(cluster)}{Sparse(cluster)}"
             ),
@@ -78,7 +81,7 @@ internal static class StatusText
                     + (
                         silent.Count == 0
                             ? ""
-                            : $"; {silent.Count} silent, whose "
+                            : $"; {silent.Count} unresponsive, whose "
                                 + $"{ByteSize.Format(silent.Sum(static one => one.Bytes))} are kept because "
                                 + "they may only be paused"
                     )
@@ -102,13 +105,13 @@ internal static class StatusText
                 ">id",
                 new Column("silo") { Cut = Cut.Last },
                 "state",
-                ">room",
+                ">capacity",
                 ">allocated",
                 ">full",
                 new Column("shards", Right: true) { Spare = 3 },
                 new Column("in use", Right: true) { Spare = 1 },
-                ">alone",
-                new Column("learning", Right: true) { Spare = 2 },
+                ">only copy",
+                new Column("catching up", Right: true) { Spare = 2 },
                 new Column("council") { Spare = 4 },
                 new Column("version") { Spare = 4 },
                 new Column("http") { Spare = 5 },
@@ -118,7 +121,7 @@ internal static class StatusText
                     [
                         $"{s.Id}",
                         s.Name,
-                        s.SilentSeconds > 0 ? $"silent for {s.SilentSeconds:0} s" : s.State,
+                        s.SilentSeconds > 0 ? $"unresponsive for {s.SilentSeconds:0} s" : Word(s.State),
                         ByteSize.Format(s.OfferedBytes),
                         ByteSize.Format(s.ChargedBytes),
                         s.OfferedBytes == 0 ? "" : $"{100 * (s.ChargedBytes + s.SparseBytes) / s.OfferedBytes}%",
@@ -149,7 +152,7 @@ internal static class StatusText
                     : group.Key == "left" ? 2
                     : 1
                 )
-                .Select(static group => $"{group.Count()} {group.Key}")
+                .Select(static group => $"{group.Count()} {Word(group.Key)}")
         );
         return racks == 0 ? states : $"{states}, in {Plural.Of(racks, "rack")}";
     }

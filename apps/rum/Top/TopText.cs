@@ -24,7 +24,9 @@ internal static class TopText
         ClusterReport cluster = now.Cluster;
         string states = string.Join(
             ", ",
-            cluster.Silos.GroupBy(static silo => silo.State).Select(static state => $"{state.Count()} {state.Key}")
+            cluster
+                .Silos.GroupBy(static silo => silo.State)
+                .Select(static state => $"{state.Count()} {StatusText.Word(state.Key)}")
         );
         List<string> lines =
         [
@@ -92,7 +94,7 @@ internal static class TopText
                 ">reads/s",
                 ">writes/s",
                 new Column("p99", Right: true) { Spare = 2 },
-                new Column("learning", Right: true) { Spare = 3 },
+                new Column("catching up", Right: true) { Spare = 3 },
             ],
             silos
                 .Take(rows)
@@ -100,7 +102,7 @@ internal static class TopText
                     (IReadOnlyList<string>)
                         [
                             one.Silo.Name,
-                            one.Silo.State,
+                            StatusText.Word(one.Silo.State),
                             $"{ByteSize.Format(one.Silo.ChargedBytes)}",
                             Stored(one.Silo),
                             Number(one.Reads),

@@ -47,6 +47,7 @@ internal static class UsageText
         [
             new("program") { Cut = Cut.Last },
             ">remote",
+            "state",
             new("tenant") { Spare = 3, Cut = Cut.First },
             new("user@host") { Spare = 6, Cut = Cut.First },
             ">local",
@@ -72,7 +73,16 @@ internal static class UsageText
         [new("tenant") { Cut = Cut.Last }, ">memory", ">programs", ">named data", ">quota used", ">quota"];
 
     private static Holder Row(ProgramUsage it) =>
-        new(NameOf(it), it.Bytes, [it.Tenant, it.Host.Length == 0 ? "" : $"{it.User}@{it.Host}", .. Cells(it.Paging)]);
+        new(
+            NameOf(it),
+            it.Bytes,
+            [
+                it.State == "active" ? "" : it.State,
+                it.Tenant,
+                it.Host.Length == 0 ? "" : $"{it.User}@{it.Host}",
+                .. Cells(it.Paging),
+            ]
+        );
 
     private static string[] Cells(PagingUsage? it) =>
         it is null

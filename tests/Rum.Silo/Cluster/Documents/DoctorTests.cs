@@ -157,7 +157,7 @@ public sealed class DoctorTests
             new(1, name, state, "", "", "", "", "", "", "", false, 0, 0, 0, 0, 0, silent, 0, 0);
         Assert.Equal("1 up", ClusterCheck.Silos([Silo("a", "up", 0)]).Found);
         CheckResult found = ClusterCheck.Silos([Silo("a", "up", 0), Silo("b", "silent", 7)]);
-        Assert.Equal((CheckState.Bad, "1 up, 1 silent: b (for 7 s)"), (found.State, found.Found));
+        Assert.Equal((CheckState.Bad, "1 up, 1 unresponsive: b (for 7 s)"), (found.State, found.Found));
         Assert.Contains("systemctl start rum", found.Fixes[0]);
     }
 

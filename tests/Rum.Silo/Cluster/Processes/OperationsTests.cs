@@ -43,7 +43,7 @@ public sealed class OperationsTests
         Assert.True(health.Ready);
         Assert.Equal(cluster.Address(1).ToString(), Assert.Single(health.Silent).Name);
         (_, string table, _) = await WarmRum.RunAsync("status", "--machines", cluster.Machines);
-        Assert.Matches(@"silent for \d+ s", table);
+        Assert.Matches(@"unresponsive for \d+ s", table);
         Assert.Contains("is already unresponsive", table);
 
         cluster.Start(1);

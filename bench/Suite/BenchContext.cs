@@ -16,6 +16,7 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     private readonly Lock _lock = new();
     private readonly List<Process> _running = [];
     private readonly Dictionary<string, BenchWire> _wires = [];
+    private BenchCluster? _pair;
     private int _directories;
     private volatile bool _stopped;
 
@@ -92,6 +93,10 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
             _wires.Add(kind, wire = new BenchWire(WireSettings.Of(kind)));
         return wire;
     }
+
+    /// <summary>Two silos at the far end of a wire. They stay until the end.</summary>
+    public BenchCluster PairAt(string kind) =>
+        _pair ??= BenchCluster.Start(2, "udp", cpu: null, memory: "4G", wire: WireOf(kind));
 
     /// <summary>What a command begins with that runs where the program of a server of this kind does.</summary>
     public string[] At(string kind) => BenchServer.NeedsWire(kind) ? WireOf(kind).AtProgram : [];
@@ -214,6 +219,7 @@ internal sealed class BenchContext(string outDirectory, bool quick) : IDisposabl
     public void Dispose()
     {
         StopServers();
+        _pair?.Dispose();
         foreach (BenchWire wire in _wires.Values)
             wire.Dispose();
         Directory.Delete(_directory, recursive: true);

@@ -5,7 +5,7 @@ set -eu
 sources=$(dirname "$0")
 
 case ${1:-} in
-    graph | threads | fork | scan) gcc -O2 -pthread -o "$1" "$sources/$1.c" ;;
+    graph | threads | fork | scan | rewrite) gcc -O2 -pthread -o "$1" "$sources/$1.c" ;;
     block-pager)
         gcc -O3 -march=native -shared -fPIC -o block-pager.so "$sources/$1.c" -lcrypto -lpthread
         gcc -O3 -march=native -DSERVER -o block-server "$sources/$1.c"

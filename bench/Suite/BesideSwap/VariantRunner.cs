@@ -18,7 +18,7 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
             .. variants.Where(variant => WhyNot(variant) is null).Select(Variants.Find).OfType<RumVariant>(),
         ];
         context.StopServersOfOtherKinds([.. onRum.Select(static variant => variant.SiloKind)]);
-        foreach (RumVariant variant in onRum.Where(static variant => !variant.UsesDpdk))
+        foreach (RumVariant variant in onRum.Where(static variant => variant is { UsesDpdk: false, Copies: 0 }))
             new JobSilo(context, variant).Dispose();
         Dictionary<string, Sample> samples = [];
         foreach (string variant in variants)
@@ -73,8 +73,8 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
 
     private Sample OnRum(RumVariant variant)
     {
-        using var silo = new JobSilo(context, variant);
-        string[] run = silo.RumRun;
+        using JobSilo? silo = variant.Copies == 0 ? new(context, variant) : null;
+        string[] run = silo?.RumRun ?? RumRunOnPair(variant);
         // --stats starts the pager at once, which a program that fits would not do.
         if (limitBytes is null)
             return program.Run([.. run, "--"]);
@@ -85,6 +85,17 @@ internal sealed class VariantRunner(BenchContext context, PreparedWorkload progr
         {
             ForeignPct = 0,
         };
+    }
+
+    private string[] RumRunOnPair(RumVariant variant)
+    {
+        BenchCluster silos = context.PairAt(variant.SiloKind);
+        return
+        [
+            .. context.At(variant.SiloKind),
+            .. (string[])["env", $"RUM_MACHINES={silos.MachinesFile}", $"RUM_KEY_FILE={silos.KeyFile}"],
+            .. (string[])["RUM_TRANSPORT=udp", context.Server("rum"), "run", "--copies", $"{variant.Copies}"],
+        ];
     }
 
     private Sample Limited(string[] launcher, bool maySwap = false)

@@ -14,7 +14,9 @@ internal static class Variants
         Gigabit = "network-1g",
         Far = "network-far",
         User = "network-user",
-        Dpdk = "dpdk";
+        Dpdk = "dpdk",
+        OneCopy = "one-copy",
+        TwoCopies = "two-copies";
 
     private const string Loopback = "silo.sealed.large",
         Link = "silo.sealed.large.1500.veth";
@@ -30,6 +32,8 @@ internal static class Variants
         [Far] = new("silo.sealed.large.1500.far.veth") { AddedRoundTripUs = 100 },
         [User] = new(Link) { IsUnprivileged = true },
         [Dpdk] = new("silo.sealed.large.vhost"),
+        [OneCopy] = new(Link) { Copies = 1 },
+        [TwoCopies] = new(Link) { Copies = 2 },
     };
 
     /// <summary>In the order of their turns.</summary>
@@ -71,6 +75,9 @@ internal sealed record RumVariant(string SiloKind)
 {
     /// <summary>For the build that <c>--against</c> names: the variant of this build on the same link.</summary>
     public string? ComparedWith { get; init; }
+
+    /// <summary>If not 0, two silos take the place of the one, and the job has so many copies.</summary>
+    public int Copies { get; init; }
 
     public int AddedRoundTripUs { get; init; }
 

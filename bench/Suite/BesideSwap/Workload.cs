@@ -33,6 +33,9 @@ internal sealed record Workload(string Name, string[] Command, (string File, str
         new("zstd", ["zstd", "-5", "--long=27", "-T2", "-c", "lines.txt"], ("zstd", "zstd")),
     ];
 
+    /// <summary>Changes every page of an array, again and again.</summary>
+    public static Workload Rewrite { get; } = new("rewrite", ["./rewrite"], ("gcc", "gcc"));
+
     /// <summary>Times fork and exec in a process of 2 GiB.</summary>
     public static Workload Fork { get; } = new("fork", ["./fork"], ("gcc", "gcc"));
 

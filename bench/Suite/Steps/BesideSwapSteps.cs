@@ -23,6 +23,7 @@ internal static class BesideSwapSteps
                 (BenchStep[])[Limited(Group, one, 50), Limited(Group, one, 25), Fits(one)]
             ),
             Step($"{Group}.fork", Workload.Fork, LocalAndBuilds, static _ => ForkLimitBytes),
+            Limited(Group, Workload.Rewrite, 25),
             .. Workload.Untuned.Select(static one => Limited(UntunedGroup, one, 50)),
         ];
 

@@ -15,7 +15,7 @@ internal sealed record Grant(string Owner, string Name, string Reader, uint Chan
     public const string Prefix = "rum://";
 
     public static readonly string Expected =
-        $"a grant needs a name of 1 to {SegmentTag.NameBytesMax} bytes, and the name of another tenant as in its key: "
+        $"a grant needs a name of 1 to {SegmentTag.NameBytesMax} bytes, and a tenant's name as in its key: "
         + $"1 to {KeyOwner.NameMax} letters, digits, '-', '_' and '.'.";
 
     public bool IsActive => Changes % 2 == 1;
@@ -31,6 +31,15 @@ internal sealed record Grant(string Owner, string Name, string Reader, uint Chan
     /// <summary>The keys of the segment and of the directory of files that a name may mean.</summary>
     public static UInt128[] KeysOf(string name) =>
         [SegmentKey.FromName(name).Value, SegmentKey.FromDirectory(name).Value];
+
+    public static bool IsAddress(string? name) => name?.StartsWith(Prefix, StringComparison.Ordinal) == true;
+
+    /// <summary>Ends the sentence that says that a name does not exist.</summary>
+    public static string WhyMissing(string? name) =>
+        IsAddress(name)
+            ? ", or its owner has not granted it to this tenant (rum grants). "
+                + "The owner and operators use the plain name."
+            : ".";
 
     public static bool IsTenantName(string name) => KeyCard.IsName(Encoding.UTF8.GetBytes(name));
 }

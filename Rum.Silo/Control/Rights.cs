@@ -26,7 +26,7 @@ internal static class Rights
         return message is Free or SetCopies
             ? "a tenant can change only the segments that it owns. Ask the owner or an operator."
             : $"{name} is only for operators, and this is a tenant key. "
-                + "Generate an operator key with: rum key operator";
+                + "Ask an operator; rum key operator makes such a key from the root key";
     }
 
     /// <summary>Limits an allowed request to its sender: a tenant acts as itself, and sees only its own.</summary>

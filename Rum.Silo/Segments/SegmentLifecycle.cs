@@ -354,11 +354,7 @@ internal sealed class SegmentLifecycle(
                 RumError.Forbidden,
                 $"the grant of '{UserText.Printable(grant.Address)}' was revoked. Ask its owner to grant it again."
             )
-        : open.Mode == OpenMode.Write
-            ? new Refusal(
-                RumError.ReadOnly,
-                $"{open.Tag?.Title ?? "the segment"} is granted only for reading. Open it read-only."
-            )
+        : open.Mode == OpenMode.Write ? OnlyToRead
         // Nothing else could make such a program let go of it.
         : !SessionNonce.IsRevocable(sessions[open.Session.Value].Nonce)
             ? new Refusal(RumError.Incompatible, "reading granted data needs the library of RUM 0.5. Upgrade it.")

@@ -119,7 +119,10 @@ internal sealed class SegmentQueries(
             decrees.Current,
             decrees.ViewDecree,
             new SegmentDetails(
-                Info(segment, show.WithTags && (byKey || viewer.MaySeeNameOf(segment.Id))),
+                Info(
+                    segment,
+                    show.WithTags && (byKey || viewer.MaySeeNameOf(segment.Id) || grants.Covers(segment, viewer))
+                ),
                 segment.Token,
                 segment.FirstShard,
                 [

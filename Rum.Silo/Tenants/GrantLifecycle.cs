@@ -21,8 +21,8 @@ internal sealed class GrantLifecycle(
         if (grants.NameOf(set.Owner) is not { } owner)
             return decrees.Refuse(RumError.NotFound, "there is no such tenant; rum tenant list shows all.");
         var wanted = new Grant(owner, set.Name, set.Reader);
-        if (!wanted.IsSound || owner == set.Reader)
-            return decrees.Refuse(RumError.InvalidArgument, Grant.Expected);
+        if (Check(wanted) is { } invalid)
+            return decrees.Refuse(RumError.InvalidArgument, invalid);
         Grant? known = grants.Find(wanted);
         if (known?.IsActive == set.On)
             return decrees.Done();
@@ -93,7 +93,7 @@ internal sealed class GrantLifecycle(
     public Result? Objection(Command command) =>
         command is not (Open or RestoreSegment)
         && (
-            command.Tag?.Name.StartsWith(Grant.Prefix, StringComparison.Ordinal) == true
+            Grant.IsAddress(command.Tag?.Name)
             || grants.Resolve(command.TaggedKey, KeyOwner.Of(command.Speaker.Value)) is not null
         )
         && segments.Names.Find(command.TaggedKey, KeyOwner.Of(command.Speaker.Value)) is null
@@ -126,6 +126,13 @@ internal sealed class GrantLifecycle(
             select new GrantedRead(KeyOwner.Of(reader.Value), segment.Id);
         return new(decrees.Current, decrees.ViewDecree, grants.ChangedIn, [.. reads.Distinct()]);
     }
+
+    private static string? Check(Grant grant) =>
+        !grant.IsSound ? Grant.Expected
+        : grant.Owner == grant.Reader ? $"tenant {grant.Owner} needs no grant for its own data; name another tenant."
+        : Grant.IsAddress(grant.Name)
+            ? $"only its owner grants or revokes a name, without {Grant.Prefix}OWNER/. Nothing was changed."
+        : null;
 
     private bool IsFull(string owner) => grants.CountOf(owner) >= PerOwnerMax || grants.Count >= Max;
 

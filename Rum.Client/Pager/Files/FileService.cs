@@ -317,5 +317,6 @@ internal sealed partial class FileService : IDisposable
             $"the directory '{name}': {SegmentTag.Of(name, SegmentKind.FileStore).Abridge(result.Message)}"
         );
 
-    private static CallException NoSuch(string name) => new(RumError.NotFound, $"there is no directory '{name}'.");
+    private static CallException NoSuch(string name) =>
+        new(RumError.NotFound, $"there is no directory '{name}'{Grant.WhyMissing(name)}");
 }

@@ -1,4 +1,5 @@
 using Rum.Core;
+using Rum.Core.Council;
 using Rum.FastPath.Client;
 using Rum.Pager.Common;
 
@@ -75,6 +76,7 @@ internal sealed class RemoteDirectory
             PageStatus.OutOfMemory => page < 0 && Refusal is { } refusal ? refusal.Error : RumError.OutOfMemory,
             PageStatus.Lost => RumError.ShardLost,
             PageStatus.Gone => RumError.NotFound,
+            PageStatus.Fenced when IsRevoked && Grant.IsAddress(Name) => RumError.Forbidden,
             PageStatus.Fenced or PageStatus.Superseded => RumError.Fenced,
             PageStatus.SessionExpired => RumError.SessionExpired,
             PageStatus.TimedOut => RumError.Timeout,

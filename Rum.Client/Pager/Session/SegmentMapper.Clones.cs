@@ -16,7 +16,8 @@ internal sealed partial class SegmentMapper
                 $"0x{address:x} is not the start of a segment, and only whole segments can be cloned. "
                     + "Allocate the source with rum_alloc_segment, or open it with rum_open."
             );
-        if (!source.Writable && !source.IsPublished)
+        // The council says why a granted segment cannot be cloned.
+        if (source is { Writable: false, IsPublished: false, IsGranted: false })
         {
             throw new CallException(
                 RumError.ReadOnly,

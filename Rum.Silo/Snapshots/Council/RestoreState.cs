@@ -94,11 +94,9 @@ internal sealed class RestoreState(
                 $"{asked?.Title ?? $"the segment with key {new SegmentKey(key)}"} is being restored: "
                     + $"{NameOf(_restore!)}, {_restore!.Percent}% done. It can be opened when the restore is complete."
             );
-        string why =
-            Includes(key, asker) ? $": {NameOf(_restore!)}, was interrupted. Run it again."
-            : asked?.Name.StartsWith(Grant.Prefix, StringComparison.Ordinal) == true
-                ? ", or its owner has not granted it to this tenant (rum grants)."
-            : ".";
+        string why = Includes(key, asker)
+            ? $": {NameOf(_restore!)}, was interrupted. Run it again."
+            : Grant.WhyMissing(asked?.Name);
         return new Refusal(
             RumError.NotFound,
             asked?.Title is { } title

@@ -114,7 +114,7 @@ internal static class GrantCommands
         return await TenantCommands.FindAsync(council, it => it.Name == name)
             ?? throw new CommandFailedException(
                 ExitCode.Failed,
-                $"--owner: this key cannot act for a tenant {UserText.Printable(name)}; see rum tenant list"
+                $"--owner: this key knows no tenant {UserText.Printable(name)}; see rum tenant list"
             );
     }
 }

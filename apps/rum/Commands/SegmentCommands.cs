@@ -149,7 +149,8 @@ internal static class SegmentCommands
         }
         throw new CommandFailedException(
             ExitCode.Failed,
-            $"there is no segment or directory '{UserText.Printable(which)}'; rum segment list shows all segments"
+            $"there is no segment or directory '{UserText.Printable(which)}'"
+                + (Grant.IsAddress(which) ? Grant.WhyMissing(which) : "; rum segment list shows all segments")
         );
     }
 

@@ -41,7 +41,10 @@ internal static class FileCommands
 
     private static ExampleCommand BuildCopy()
     {
-        var from = new Argument<string>("from") { Description = "A local file, - for stdin, or rum:DIRECTORY/FILE" };
+        var from = new Argument<string>("from")
+        {
+            Description = "A local file, - for stdin, rum:DIRECTORY/FILE, or rum://OWNER/DIRECTORY/FILE by a grant",
+        };
         var to = new Argument<string>("to") { Description = "rum:DIRECTORY[/FILE], or a local file or directory" };
         var force = new Option<bool>("--force") { Description = "Replace the destination if it exists" };
         Option<string?> directory = DirectoryOption();

@@ -29,9 +29,7 @@ internal sealed record RemotePath(string Directory, string File)
     public static bool IsRemote(string text) => text.StartsWith(Prefix, StringComparison.Ordinal);
 
     public static string WithoutPrefix(string text) =>
-        IsRemote(text) && !IsGranted(text) ? text[Prefix.Length..] : text;
+        IsRemote(text) && !Grant.IsAddress(text) ? text[Prefix.Length..] : text;
 
-    public override string ToString() => $"{(IsGranted(Directory) ? "" : Prefix)}{Directory}/{File}";
-
-    private static bool IsGranted(string text) => text.StartsWith(Grant.Prefix, StringComparison.Ordinal);
+    public override string ToString() => $"{(Grant.IsAddress(Directory) ? "" : Prefix)}{Directory}/{File}";
 }

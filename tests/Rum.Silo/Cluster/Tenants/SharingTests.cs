@@ -12,6 +12,8 @@ public sealed class SharingTests
         using Rum;
         await using RumClient client = await RumClient.ConnectAsync();
         RumSegment last = null;
+        RumDirectory reports = await client.OpenDirectoryAsync("rum://lab/reports", RumAccess.Read);
+        RumFile report = await reports.OpenFileAsync("today", create: false);
         try
         {
             await foreach (RumSegment version in client.FollowAsync("rum://lab/features"))
@@ -30,6 +32,15 @@ public sealed class SharingTests
         {
             Console.WriteLine($"reading: {taken.Error}");
         }
+        try
+        {
+            while (true)
+                await report.ReadAsync(0, new byte[1]);
+        }
+        catch (RumException taken)
+        {
+            Console.WriteLine($"file: {taken.Error}");
+        }
         await using RumSegment own = await client.AllocateAsync(1, RumAllocation.Named("features"));
         await client.GrantAsync("features", "lab");
         await client.RevokeAsync("features", "lab");
@@ -46,6 +57,8 @@ public sealed class SharingTests
         await lab.DoAsync("create features 8 1", "close features", "clone features", "publish features");
         Assert.Contains("has not granted it", await web.AskAsync($"read {Address}"));
         string program = await CSharpProgram.CompileAsync(Follower, cluster.Directory);
+        (await cluster.RumAsync("lab", $"file cp {program} rum:reports/today")).Succeeded();
+        await lab.DoAsync("grant reports 0 0 web");
         using NativeProgram follower = NativeProgram.Start("dotnet", cluster.VariablesOf("web"), program);
 
         Assert.Contains(Address, (await cluster.RumAsync("lab", "grant features --to web")).Succeeded());
@@ -62,11 +75,11 @@ public sealed class SharingTests
         string backup = cluster.Directory.File("backup.rumsnap");
         await OperateAsync("snapshot create shared");
         await OperateAsync($"snapshot export {backup}");
-        await lab.DoAsync("revoke features 0 0 web");
+        await lab.DoAsync("revoke features 0 0 web", "revoke reports 0 0 web");
         Assert.DoesNotContain("superseded", (await cluster.RumAsync("lab", "segment list")).Succeeded());
         Assert.Contains("was revoked", await web.AskAsync($"read {Address}"));
         Assert.True(await follower.EndAsync() == 0, follower.Output);
-        Assert.Equal(["following: Forbidden", "reading: Forbidden"], follower.PrintedLines[^2..]);
+        Assert.Equal(["following: Forbidden", "reading: Forbidden", "file: Forbidden"], follower.PrintedLines[^3..]);
         await web.Process.WaitForAsync("no longer readable");
         await web.DoAsync("check own 0 9");
 

@@ -85,10 +85,13 @@ public sealed class SegmentTagTests
         )
             Assert.DoesNotMatch("users|client", _council.Machine.Objection(probe)?.Message + Say(probe).Message);
         var show = new ShowSegment(0, id) { WithTags = true };
-        Assert.Null(Ask<SegmentAnswer>(Rights.As(KeyOwner.Of(other.Value), show)).Details!.Info.Tag);
-        SegmentInfo own = Ask<SegmentAnswer>(Rights.As(KeyOwner.Of(creator.Value), show)).Details!.Info;
+        Assert.Null(ShowTo(other)?.Tag);
+        SegmentInfo own = ShowTo(creator)!;
         Assert.Equal(("users", owner), (own.Tag!.Name, own.Tenant));
         Assert.StartsWith("dictionary 'users' is open", _council.Machine.Objection(new Free(default, id, 0))!.Message);
+
+        SegmentInfo? ShowTo(SessionId asker) =>
+            ((SegmentAnswer)_council.Machine.Query(Rights.As(KeyOwner.Of(asker.Value), show))).Details?.Info;
     }
 
     [Fact]

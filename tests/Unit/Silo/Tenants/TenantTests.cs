@@ -55,7 +55,7 @@ public sealed class TenantTests
             common = _council.Allocate(keyless, 1, "common").Segment;
         Assert.Equal(RumError.NotFound, _council.Open(shop, "orders", OpenMode.Read).Error);
         Assert.Equal(RumError.NotFound, _council.Say(new Free(shop, default, Orders)).Error);
-        Assert.Equal(RumError.Forbidden, _council.Say(new Free(shop, ofWeb, default)).Error);
+        Assert.Equal(RumError.NotFound, _council.Say(new Free(shop, ofWeb, default)).Error);
         Assert.Empty(_council.Machine.HoldersAgainst(new Free(shop, ofWeb, default)));
         Assert.Equal(ofWeb, Opened(keyless, "orders"));
         SegmentId ofShop = _council.Allocate(shop, 1, "orders").Segment;

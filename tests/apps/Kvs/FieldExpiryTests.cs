@@ -6,6 +6,14 @@ public sealed class FieldExpiryTests(SharedSilo silo, SharedServer server) : ICl
 {
     private const string Late = "4000000000000";
 
+    [Fact]
+    public void As_in_Redis_members_of_sorted_sets_cannot_expire()
+    {
+        using var client = new RespConnection(server.Port);
+        foreach (string command in (string[])["ZEXPIRE", "ZPEXPIRE", "ZEXPIREAT", "ZPEXPIREAT"])
+            Assert.StartsWith("-ERR unknown command", client.Ask(command, "scores", Late, "MEMBERS", "1", "ann"));
+    }
+
     [Theory]
     [InlineData(false), InlineData(true)]
     public async Task A_start_after_an_earlier_expiry_has_what_was_acknowledged(bool checkpoints)

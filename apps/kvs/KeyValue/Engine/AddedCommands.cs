@@ -32,13 +32,13 @@ internal static class AddedCommands
         Of("RUM.EXPORT", 2, KeySpace | Read | Slow),
     ];
 
-    /// <summary>The engine's own.</summary>
+    /// <summary>The engine's own, except expiries of members, whose changes a restart would lose.</summary>
     public static IEnumerable<RespCommandsInfo> OfEngine =>
         RespCommandsInfo.TryGetRespCommandsInfo(
             out IReadOnlyDictionary<string, RespCommandsInfo> engines,
             externalOnly: true
         )
-            ? engines.Values
+            ? engines.Values.Where(static it => it.Name is not ("ZEXPIRE" or "ZPEXPIRE" or "ZEXPIREAT" or "ZPEXPIREAT"))
             : throw new InvalidOperationException("Cannot read the engine's command table.");
 
     /// <summary>These and the engine's own, by their names in whatever case.</summary>

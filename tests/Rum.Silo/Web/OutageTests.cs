@@ -54,7 +54,7 @@ public sealed class OutageTests : IDisposable
         await BothSayAsync("#segments, #rum-segments", @"carts\s+30 entries, hit rate 75%");
         await BothSayAsync("#sessions, #rum-sessions", @"active\s+freed at its exit");
         await LocateAsync("catalog");
-        await BothSayAsync(".ring", @"catalog spans 5 extents(.*silo-\d\s+3\d\.\d%\t[\d,]+\t5){3}");
+        await BothSayAsync(".ring", @"catalog spans 5 extents(.*silo-\d\s+3\d\.\d%\t[\d,]+ shards\t5){3}");
         Assert.Equal(15, await browser.Page.Locator(".ring-mark circle").CountAsync());
         Assert.Empty(await browser.Page.Locator("body *").EvaluateAllAsync<string[]>(RedOrGreen));
         await ShootAsync("healthy", 390, 960, 1400);

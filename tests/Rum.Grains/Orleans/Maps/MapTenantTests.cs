@@ -32,7 +32,7 @@ public sealed class MapTenantTests(MapCluster cluster) : IDisposable
             (await DecideAsync("shop", session => new Open(session, name, OpenMode.Read))).Error
         );
         Assert.Equal(
-            RumError.Forbidden,
+            RumError.NotFound,
             (await DecideAsync("shop", session => new Free(session, opened.Segment, default))).Error
         );
         using RemoteCouncil council = cluster.Silos.Council();

@@ -155,12 +155,12 @@ public sealed class UsageTests
     }
 
     [Fact]
-    public void ATenantReportsOnlyForItselfAndReadsNothing()
+    public void ATenantReportsAndReadsOnlyForItself()
     {
         var tenant = new KeyOwner(5);
         Assert.Null(Rights.Objection(tenant, new NoteProgram(new(tenant.Mark(1)), Status(1))));
         Assert.NotNull(Rights.Objection(tenant, new NoteProgram(new(1), Status(1))));
-        Assert.NotNull(Rights.Objection(tenant, new GetUsage(1, false)));
+        Assert.Equal(tenant, Rights.As(tenant, new GetUsage(1, false)).Asker);
         Assert.NotNull(Rights.Objection(KeyOwner.Operators, new NoteSparse(default, [])));
     }
 

@@ -61,10 +61,10 @@ public sealed partial class ReleasedExampleTests
     [GeneratedRegex(@"(?:^|[;&|(] *)(?:\w+=\S* +|sudo +)*(?:out/bin/)?rum +(.+?) *(?:$| \d?>|[<|;&)])")]
     private static partial Regex Command();
 
-    // The release's number, what has become the default, a file that only the guide's test needs, and the layout.
+    // The release's number, what has become the default, a file that only the guide's test needs, comments and layout.
     [GeneratedRegex(
         """\b0\.\d\.0|_0\.\d\.0|--commit each|--copies 2|umask 077|"snapshot-[a-z-]+": \S+|touch \S+/use-key.*"""
-            + """|echo \$! > kvs\.pid|\s"""
+            + """|echo \$! > kvs\.pid|(?<= )# .*|\s"""
     )]
     private static partial Regex Incidental();
 }

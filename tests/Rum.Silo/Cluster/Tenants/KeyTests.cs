@@ -80,12 +80,10 @@ public sealed partial class KeyTests
             Assert.True(await other.ExitAsync() != 0, other.Output);
             Assert.Contains("' does not exist", other.Output, StringComparison.Ordinal);
         }
+        Assert.Contains("there is no segment", (await RumAsync(cluster, shop, "segment", "delete", "orders")).Said);
         string[][] commands =
         [
             ["silo", "drain", silo, "--no-wait"],
-            ["segment", "delete", "orders"],
-            ["session", "list"],
-            ["tenant", "list"],
             ["tenant", "revoke", "web"],
             ["tenant", "bind", "shop", "1485978"],
             ["snapshot", "create", "mine"],

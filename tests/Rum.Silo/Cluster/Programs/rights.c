@@ -1,5 +1,5 @@
 /*
- * usage: rights PUBLISHED ORDINARY DIRECTORY
+ * usage: rights PUBLISHED ORDINARY DIRECTORY SILO
  * Tries each call that takes a name or changes data, and prints it with "yes" or "no". The directory has a file "file".
  * What is allowed ends with all three deleted.
  */
@@ -61,10 +61,12 @@ static void created(const char *call, void *memory)
 
 int main(int count, char **arguments)
 {
-    if (count != 4 || rum_init(NULL) != 0) return 1;
+    if (count != 5 || rum_init(NULL) != 0) return 1;
     use_files(arguments[3]);
     use_versions(arguments[1]);
 
+    Location silo = {0};
+    (void)snprintf((char *)silo.ip_addr, sizeof silo.ip_addr, "%s", arguments[4]);
     HASH_TYPE key = rum_key(arguments[2]);
     void *memory = rum_get(key, (Location){0});
     say("rum_discard", memory != NULL && rum_discard(memory, 4096) == 0);
@@ -76,6 +78,6 @@ int main(int count, char **arguments)
     created("rum_alloc_hash", exists ? rum_alloc_hash(1, key) : NULL);
     created("rum_alloc_hash_location", exists ? rum_alloc_hash_location(1, key, (Location){0}) : NULL);
     created("rum_alloc_segment", exists ? rum_alloc_segment(1, &key, NULL, 0) : NULL);
-    created("rum_alloc_segment_on", exists ? rum_alloc_segment_on(1, &key, &(Location){0}, 0, 0) : NULL);
+    created("rum_alloc_segment_on", exists ? rum_alloc_segment_on(1, &key, &silo, 1, 0) : NULL);
     return rum_end() != 0;
 }

@@ -151,7 +151,7 @@ public sealed class RightsTableTests : IDisposable
 
         async Task CheckAsync(string who, string prefix, Func<string, bool> works)
         {
-            string[] names = [$"{prefix}published", $"{prefix}ordinary", $"{prefix}directory"];
+            string[] names = [$"{prefix}published", $"{prefix}ordinary", $"{prefix}directory", "127.0.0.1"];
             using NativeProgram run = NativeProgram.Start(program, _cluster.VariablesOf(who), names);
             Assert.True(await run.EndAsync() == 0, run.Output);
             string[] tried = [.. run.PrintedLines.Select(static it => it.Split(' ')[0])];

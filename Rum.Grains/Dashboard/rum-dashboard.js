@@ -156,6 +156,10 @@
       health.affected = (await view.refresh())?.affected ?? [];
   }
 
+  // Orleans shows a failed request itself, and then leaves its promise rejected.
+  addEventListener('unhandledrejection', event => {
+    if (String(event.reason).includes('Error connecting to Orleans Silo')) event.preventDefault();
+  });
   addEventListener('hashchange', showPage);
   addEventListener('DOMContentLoaded', () => {
     // Under Grain Details the button is wider than its column, and the state touches its frame.

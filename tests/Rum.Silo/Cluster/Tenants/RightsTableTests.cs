@@ -147,7 +147,9 @@ public sealed class RightsTableTests : IDisposable
         await CheckAsync("web", "rum://lab/secret-1-", call => calls[call][1] == "yes");
         await CheckAsync("lab", "secret-1-", call => calls[call][0] == "own");
         // It creates a name of its own once it has deleted the tenant's.
-        await CheckAsync(Operator, "secret-2-", call => calls[call][2] == "yes" || calls[call] == calls["rum_create"]);
+        await CheckAsync(Operator, "secret-2-", call =>
+            calls[call][2] == "yes" || call is "rum_create" || call.StartsWith("rum_alloc")
+        );
 
         async Task CheckAsync(string who, string prefix, Func<string, bool> works)
         {

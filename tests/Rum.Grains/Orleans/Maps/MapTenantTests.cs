@@ -37,7 +37,7 @@ public sealed class MapTenantTests(MapCluster cluster) : IDisposable
         );
         using RemoteCouncil council = cluster.Silos.Council();
         Assert.Equal(
-            RumError.Forbidden,
+            RumError.NotFound,
             (await council.AskAsync(new ShowSegment(default, opened.Segment), default)).Error
         );
     }

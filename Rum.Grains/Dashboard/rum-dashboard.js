@@ -171,6 +171,8 @@
       ' min-content "lte-app-sidebar lte-app-main" 1fr / auto minmax(0, 1fr) !important; }',
       '#rum-banner { grid-area: rum-banner; }',
       '#content .card-body:has(table.table) { overflow-x: auto; }',
+      // A chart takes its height from a parent that takes it from the chart, and would grow with each update.
+      '#content canvas { max-height: 320px; }',
       '#content h1, #content .card-title { overflow-wrap: anywhere; }',
       '#rum-health, #rum-health + div:has(> .card) { margin: 1rem 1.25rem 0; }',
       // Orleans' error rate says nothing about the memory.

@@ -7,6 +7,7 @@ namespace Rum.Tests.Web;
 public sealed class OutageTests : IDisposable
 {
     private const int Width = 1280;
+    private const string ChartsAreLow = "all => all.every(it => it.clientHeight < 400)";
 
     // The elements that are painted red or green, other than those that show health.
     private const string RedOrGreen = """
@@ -177,7 +178,11 @@ public sealed class OutageTests : IDisposable
                     $"/{name} fits {width} px"
                 );
                 if (name == "dashboard" && otherWidths.Length > 0)
-                    Assert.True(await page.Locator("#content .info-box, #menu li").CountAsync() > 8);
+                {
+                    await page.Locator("#content .info-box").First.WaitForAsync();
+                    Assert.InRange(await page.Locator("#menu li").CountAsync(), 5, 20);
+                    Assert.True(await page.Locator("canvas").EvaluateAllAsync<bool>(ChartsAreLow));
+                }
                 await page.EvaluateAsync("scrollTo({ top: 0, behavior: 'instant' })");
                 string file = $"{state}-{name}{(width == Width ? "" : $"-{width}")}.png";
                 await page.ScreenshotAsync(new() { Path = Path.Combine(PageTests.Screenshots, file), FullPage = true });

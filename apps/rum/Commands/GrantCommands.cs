@@ -64,12 +64,7 @@ internal static class GrantCommands
     }
 
     private static string[] CellsOf(GrantRow it) =>
-        [
-            it.Owner.Length > 0 ? it.Owner : "(operators)",
-            UserText.Printable(it.Name),
-            it.Reader,
-            UserText.Printable(it.Address),
-        ];
+        [it.Owner.Length > 0 ? it.Owner : "(operators)", it.Name, it.Reader, it.Address];
 
     private static ExampleCommand Bind(ExampleCommand command, Option<string> reader, bool on)
     {

@@ -58,12 +58,7 @@ internal static class ClusterCheck
     /// <summary>How many there are of each state, and what to do about those that are silent.</summary>
     internal static CheckResult Silos(IReadOnlyList<SiloReport> silos)
     {
-        string states = string.Join(
-            ", ",
-            silos
-                .GroupBy(static silo => silo.State)
-                .Select(static state => $"{state.Count()} {StatusText.Word(state.Key)}")
-        );
+        string states = StatusText.States(silos);
         string[] silent =
         [
             .. silos

@@ -143,19 +143,22 @@ internal static class StatusText
             .Select(static silo => silo.Label)
             .Distinct()
             .Count();
-        string states = string.Join(
-            ", ",
-            cluster
-                .Silos.GroupBy(static silo => silo.State)
-                .OrderBy(static group =>
-                    group.Key == "up" ? 0
-                    : group.Key == "left" ? 2
-                    : 1
-                )
-                .Select(static group => $"{group.Count()} {Word(group.Key)}")
+        string states = States(
+            cluster.Silos.OrderBy(static silo =>
+                silo.State == "up" ? 0
+                : silo.State == "left" ? 2
+                : 1
+            )
         );
         return racks == 0 ? states : $"{states}, in {Plural.Of(racks, "rack")}";
     }
+
+    /// <summary>How many silos are in each state, in the order in which the states first occur.</summary>
+    public static string States(IEnumerable<SiloReport> silos) =>
+        string.Join(
+            ", ",
+            silos.GroupBy(static silo => silo.State).Select(static group => $"{group.Count()} {Word(group.Key)}")
+        );
 
     // The ring's shards are there once for each kind of copies that segments have asked for, and those of pinned
     // segments besides.

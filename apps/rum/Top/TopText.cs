@@ -22,12 +22,7 @@ internal static class TopText
     public static IReadOnlyList<string> Lines(TopSample before, TopSample now, int width, int rows)
     {
         ClusterReport cluster = now.Cluster;
-        string states = string.Join(
-            ", ",
-            cluster
-                .Silos.GroupBy(static silo => silo.State)
-                .Select(static state => $"{state.Count()} {StatusText.Word(state.Key)}")
-        );
+        string states = StatusText.States(cluster.Silos);
         List<string> lines =
         [
             .. Facts.Lines(

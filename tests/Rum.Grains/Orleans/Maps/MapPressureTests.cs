@@ -54,11 +54,12 @@ public sealed class MapPressureTests(MapCluster cluster)
     [Fact]
     public async Task A_cache_without_a_size_limit_gets_one()
     {
+        // A tenant of its own, because the size includes what other tests have left in a cache.
         await using ServiceProvider services = new ServiceCollection()
-            .AddRumSharedCache(options => cluster.Configure(options))
+            .AddRumSharedCache(options => cluster.Configure(options, "unlimited"))
             .BuildServiceProvider();
         IDistributedCache cache = services.GetRequiredService<IDistributedCache>();
-        using RumSharedMap map = cluster.Open("cache");
+        using RumSharedMap map = cluster.Open("cache", "unlimited");
         // One partition gets them all, and has a sixteenth of 256 MiB.
         IEnumerable<string> keys = Enumerable.Range(0, int.MaxValue).Select(static it => $"{it}");
         foreach (

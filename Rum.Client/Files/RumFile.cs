@@ -73,6 +73,10 @@ public sealed class RumFile : IAsyncDisposable
     public void Write(long offset, nint from, int length, RumFileCompletion done, object? state) =>
         Start(offset, from, length, write: true, done, state);
 
+    /// <summary>The same for a caller that has nothing else to do meanwhile. It polls briefly for the answer.</summary>
+    internal void WriteAwaited(long offset, nint from, int length, RumFileCompletion done, object? state) =>
+        Start(offset, from, length, write: true, done, state, isAwaited: true);
+
     /// <summary>
     /// Puts the length of what was written on the silos, too, exactly. After the end of a program that didn't, a file
     /// is as long as its last byte that isn't zero, but no shorter than it was flushed.
@@ -125,7 +129,15 @@ public sealed class RumFile : IAsyncDisposable
     }
 
     // Every RumException goes to the completion.
-    private void Start(long offset, nint buffer, int length, bool write, RumFileCompletion done, object? state)
+    private void Start(
+        long offset,
+        nint buffer,
+        int length,
+        bool write,
+        RumFileCompletion done,
+        object? state,
+        bool isAwaited = false
+    )
     {
         ArgumentNullException.ThrowIfNull(done);
         if (_session.IsExpired)
@@ -134,7 +146,7 @@ public sealed class RumFile : IAsyncDisposable
             return;
         }
         EnterGate();
-        FileCall.Start(_gate, _handle, offset, buffer, length, write, done, state);
+        FileCall.Start(_gate, _handle, offset, buffer, length, write, done, state, isAwaited);
     }
 
     private nint Entered()

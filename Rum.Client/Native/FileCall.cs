@@ -65,12 +65,13 @@ internal sealed unsafe class FileCall : IValueTaskSource<int>, IValueTaskSource
         int length,
         bool write,
         RumFileCompletion done,
-        object? state
+        object? state,
+        bool isAwaited
     )
     {
         FileCall call = Take(gate);
         (call._done, call._state) = (done, state);
-        int code = call.Begin(file, offset, (void*)buffer, length, write, out long bytes);
+        int code = call.Begin(file, offset, (void*)buffer, length, write, out long bytes, isAwaited);
         if (code == (int)RumError.Pending)
             return;
         t_telling++;
@@ -153,7 +154,15 @@ internal sealed unsafe class FileCall : IValueTaskSource<int>, IValueTaskSource
         }
     }
 
-    private int Begin(nint file, long offset, void* buffer, int length, bool write, out long bytes)
+    private int Begin(
+        nint file,
+        long offset,
+        void* buffer,
+        int length,
+        bool write,
+        out long bytes,
+        bool isAwaited = false
+    )
     {
         // Freed by whoever sees the end. A handle for good would keep calls whose tasks nobody awaits.
         GCHandle self = GCHandle.Alloc(this);
@@ -166,6 +175,7 @@ internal sealed unsafe class FileCall : IValueTaskSource<int>, IValueTaskSource
                 length,
                 write ? 1 : 0,
                 t_telling,
+                isAwaited ? 1 : 0,
                 &Ended,
                 GCHandle.ToIntPtr(self),
                 done

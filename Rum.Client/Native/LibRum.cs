@@ -302,6 +302,7 @@ internal static unsafe partial class LibRum
         long length,
         int write,
         int depth,
+        int awaited,
         delegate* unmanaged[Cdecl]<nint, long, int, void> done,
         nint state,
         long* bytes

@@ -201,6 +201,7 @@ internal static unsafe class FileExports
         long length,
         int write,
         int later,
+        int awaited,
         nint done,
         nint state,
         long* bytes
@@ -220,7 +221,8 @@ internal static unsafe class FileExports
                     done,
                     state,
                     later != 0,
-                    out FileEnd end
+                    out FileEnd end,
+                    awaited != 0
                 )
             )
                 return (int)RumError.Pending;

@@ -122,11 +122,10 @@ internal sealed unsafe partial class FileDriver
                 ended = TakeEnded();
             }
             RunCallbacks(ended);
+            // Answers that it took from a thread which watches for them are no reason to linger.
+            busyNs = ended > 0 ? now : busyNs;
             if (moved || ended > 0)
-            {
-                busyNs = now;
                 continue;
-            }
             int count = 1;
             long wait = -1;
             lock (_gate)

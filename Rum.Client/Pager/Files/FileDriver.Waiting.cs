@@ -11,6 +11,9 @@ internal sealed unsafe partial class FileDriver
     // before.
     private const long PauseNs = 25_000;
 
+    // Leaving an operation to the poller wakes that and then the caller, and a silo that sleeps must wake first.
+    private const long AwaitedPauseNs = 100_000;
+
     // After this it may be that the silo needs this very CPU: it is offered each time. On a busy machine pages are
     // written 15 times as fast for that.
     private const long AloneNs = 4_000;
@@ -47,20 +50,12 @@ internal sealed unsafe partial class FileDriver
         return ++_alone % ProbeEvery != 0;
     }
 
-    /// <summary>
-    /// Looks for the first answers after an operation was begun, if it <paramref name="waits"/> and that was worth it
-    /// lately.
-    /// </summary>
-    private void Watch(FileOperation operation, bool waits)
+    /// <summary>Looks for the first answers after an operation was begun, if that was worth it lately.</summary>
+    private void Watch(FileOperation operation, long pauseNs)
     {
-        if (!waits)
-        {
-            Carry(operation, 0);
-            return;
-        }
         int misses = Volatile.Read(ref _misses);
         bool looks = misses < MissesMax;
-        Carry(operation, looks ? PauseNs : 0);
+        Carry(operation, looks ? pauseNs : 0);
         // A guess: threads may overwrite what others learned.
         Volatile.Write(ref _misses, (looks && operation.Over) || misses > HoldOff ? 0 : misses + 1);
     }
@@ -73,15 +68,14 @@ internal sealed unsafe partial class FileDriver
     {
         long now = MonotonicClock.NowNs,
             cameNs = now;
-        // Twice at least: a page out of a silo's memory comes at the second look.
-        for (
-            int looks = 0;
-            !operation.Over && (looks < 2 || now < cameNs + pauseNs);
-            looks++, now = MonotonicClock.NowNs
-        )
+        for (bool isFirst = true; !operation.Over; isFirst = false, now = MonotonicClock.NowNs)
         {
+            // A look follows each yield, however long that took: the silo may have answered on this very CPU.
             if (Step(now))
                 cameNs = now;
+            // Twice at least: a page out of a silo's memory comes at the second look.
+            else if (!isFirst && now >= cameNs + pauseNs)
+                return;
             else if (now > cameNs + AloneNs)
                 _ = Scheduling.sched_yield();
         }

@@ -58,6 +58,7 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
     /// <param name="later">It may not end with this call: the caller is told of ends already, one within the
     /// other.</param>
     /// <param name="end">How it ended.</param>
+    /// <param name="isAwaited">The caller has nothing else to do until it ends, so it is sent at once.</param>
     public bool Start(
         FileAction action,
         FileRecord file,
@@ -67,7 +68,8 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
         nint done,
         nint state,
         bool later,
-        out FileEnd end
+        out FileEnd end,
+        bool isAwaited = false
     )
     {
         if (action == FileAction.Read && !later && TryReadDirectly(file, offset, buffer, length, out end))
@@ -75,17 +77,16 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
         FileOperation operation = Take();
         operation.Begin(action, file, offset, length, buffer);
         (operation.Done, operation.State, operation.Watched) = (done, state, !later);
-        bool waits,
-            gathers,
+        bool gathers,
             helps;
         lock (_gate)
         {
             // Its program may be woken by each end, by turns with the thread that tells them: what is left is told
             // here, without another turn.
             helps = _callbacksDue.First is not null && !later && !t_inCallback;
-            waits = ComesAlone();
+            bool waits = isAwaited || (ComesAlone() && _engine.Requests < GatherFrom);
             // What nobody waits for the poller begins, with all that came meanwhile: one system call sends it.
-            gathers = later || !waits || _engine.Requests >= GatherFrom;
+            gathers = later || !waits;
             _engine.Begin(operation);
             if (gathers)
                 LeaveToPoller(operation);
@@ -95,7 +96,7 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
             RunCallbacks(HelpsMax);
         if (gathers)
             return false;
-        Watch(operation, waits);
+        Watch(operation, isAwaited ? AwaitedPauseNs : PauseNs);
         lock (_gate)
         {
             if (!operation.Over)
@@ -129,7 +130,7 @@ internal sealed unsafe partial class FileDriver : IFileCalls, IDisposable
         (operation.Own, operation.Page, operation.Version, operation.Watched) = (own, page, version, true);
         lock (_gate)
             _engine.Begin(operation);
-        Watch(operation, waits: true);
+        Watch(operation, PauseNs);
         while (!operation.Over)
         {
             if (Listen(operation))

@@ -177,7 +177,7 @@ static void start(rum_file *file, uint64_t offset, void *buffer, size_t length, 
     if (!error && rum_is_remote((uintptr_t)buffer)) error = rum_fail(RUM_ERROR_INVALID_ARGUMENT, Remote);
     if (!error)
         error = MANAGED(rum_managed_file_start(file, (int64_t)offset, buffer, (int64_t)length, write,
-                                               rum_telling >= DEPTH_MAX, done, state, &bytes));
+                                               rum_telling >= DEPTH_MAX, 0, done, state, &bytes));
     if (error != RUM_ERROR_PENDING) rum_tell(done, state, bytes, error);
 }
 
@@ -195,15 +195,15 @@ EXPORT void rum_file_write_async(rum_file *file, uint64_t offset, const void *fr
 
 /*
  * What the .NET API calls: its buffers are the collector's or its own, and it hears at once what has ended at once.
- * depth: of ends that it is telling.
+ * depth: of ends that it is telling. awaited: the caller has nothing else to do until the end.
  */
 EXPORT int rum_client_file_start(rum_file *file, int64_t offset, void *buffer, int64_t length, int write, int depth,
-                                 rum_file_done *done, void *state, int64_t *bytes)
+                                 int awaited, rum_file_done *done, void *state, int64_t *bytes)
 {
     int error = rum_refused();
     return error ? error
                  : MANAGED(rum_managed_file_start(file, offset, buffer, length, write, depth + rum_telling >= DEPTH_MAX,
-                                                  done, state, bytes));
+                                                  awaited, done, state, bytes));
 }
 
 EXPORT int64_t rum_client_dir_list(rum_dir *dir, const char *prefix, void *to, int64_t bytes)

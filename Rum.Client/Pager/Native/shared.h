@@ -95,7 +95,7 @@ int rum_managed_file_set_length(void *file, int64_t length);
 int rum_managed_file_discard(void *file, int64_t offset, int64_t length);
 int64_t rum_managed_file_move(void *file, int64_t offset, void *buffer, int64_t length, int write);
 int rum_managed_file_start(void *file, int64_t offset, void *buffer, int64_t length, int write, int later,
-                           void (*done)(void *, int64_t, int), void *state, int64_t *bytes);
+                           int awaited, void (*done)(void *, int64_t, int), void *state, int64_t *bytes);
 
 /* The numbers of RumError that the C part gives itself. */
 enum {

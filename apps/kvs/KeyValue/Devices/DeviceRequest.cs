@@ -14,6 +14,9 @@ internal sealed unsafe class DeviceRequest
     // What the engine takes for "an input or output error", as in errno.h.
     private const uint InputOutputError = 5;
 
+    // A commit begins when no command is left to serve. During a longer one, others are likely to arrive.
+    private const int AwaitedBytesMax = 16 * Layout.PageSize;
+
     private static readonly ConcurrentBag<DeviceRequest> s_free = [];
     private static readonly RumFileCompletion s_done = static (state, bytes, error) =>
         ((DeviceRequest)state!).Done(bytes, error);
@@ -24,7 +27,8 @@ internal sealed unsafe class DeviceRequest
     private long _offset;
     private nint _memory;
     private int _length,
-        _partsLeft;
+        _partStart,
+        _partEnd;
     private bool _writes;
     private uint _code,
         _done;
@@ -50,7 +54,7 @@ internal sealed unsafe class DeviceRequest
         request._offset = offset;
         request._memory = memory;
         request._length = (int)length;
-        request._partsLeft = writes && device.IsAppendLog && length > 2 * Layout.PageSize ? 3 : 0;
+        request._partStart = 0;
         request.Holds = writes || offset + length > device.LogEnd - device.SectorSize;
         request._callback = callback;
         request._context = context;
@@ -78,21 +82,20 @@ internal sealed unsafe class DeviceRequest
             Fail(lost);
             return;
         }
-        // Pages of one write reach the silos in any order. A start gets to the middle through the first page, and
-        // believes all that lies before the commit in the last.
-        (int skip, int length) = _partsLeft switch
-        {
-            3 => (Layout.PageSize, _length - (2 * Layout.PageSize)),
-            2 => (0, Layout.PageSize),
-            1 => (_length - Layout.PageSize, Layout.PageSize),
-            _ => (0, _length),
-        };
+        // Of two pages, a start gets to the second only through the first.
+        _partEnd =
+            _writes && _length > 2 * Layout.PageSize && _device.Barrier is { } barrier
+                ? (int)(barrier.PartEnd(_offset + _partStart, _offset + _length) - _offset)
+                : _length;
+        int part = _partEnd - _partStart;
         try
         {
-            if (_writes)
-                _device!.File.Write(_offset + skip, _memory + skip, length, s_done, this);
+            if (_writes && _device.IsAppendLog && _length <= AwaitedBytesMax)
+                _device.File.WriteAwaited(_offset + _partStart, _memory + _partStart, part, s_done, this);
+            else if (_writes)
+                _device.File.Write(_offset + _partStart, _memory + _partStart, part, s_done, this);
             else
-                _device!.File.Read(_offset, _memory, _length, s_done, this);
+                _device.File.Read(_offset, _memory, _length, s_done, this);
         }
         catch (Exception e) when (e is RumException or ObjectDisposedException)
         {
@@ -109,7 +112,7 @@ internal sealed unsafe class DeviceRequest
             _device!.Store.Wait(this, full);
         else if (error is not null)
             Fail(error);
-        else if (--_partsLeft > 0)
+        else if ((_partStart = _partEnd) < _length)
             Send();
         else
             Succeed(bytes);

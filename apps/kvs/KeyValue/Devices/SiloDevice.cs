@@ -51,7 +51,10 @@ internal sealed class SiloDevice(SiloStore store, RumFile file) : StorageDeviceB
     public RumFile File => file;
 
     /// <summary>Whether it is a database's append-only log.</summary>
-    public bool IsAppendLog { get; } = NamesAppendLog(file.Name);
+    public bool IsAppendLog => Barrier is not null;
+
+    /// <summary>Null unless it is one.</summary>
+    public CommitBarrier? Barrier { get; } = NamesAppendLog(file.Name) ? new() : null;
 
     /// <summary>Whether each write stays behind all before it, see <see cref="WriteOrder"/>.</summary>
     public bool WritesInOrder => _isLog || IsAppendLog;

@@ -1,4 +1,5 @@
 using Garnet.server;
+using Rum.KeyValue.Devices;
 using Tsavorite.core;
 
 namespace Rum.KeyValue.Engine;
@@ -7,10 +8,12 @@ namespace Rum.KeyValue.Engine;
 /// A database's append-only log, as <see cref="Commits"/> needs it. A start repeats what lies before the last commit
 /// record, so only <see cref="Commit"/> adds one: a commit that the engine wants is asked for instead.
 /// </summary>
-internal sealed class CommitLog : LogCommitPolicy
+internal sealed class CommitLog : LogCommitPolicy, IDisposable
 {
     private readonly TsavoriteLog _log;
     private readonly Action _ask;
+    private readonly CommitBarrier _barrier;
+    private readonly SavedNotices _notices;
     private long _commitEnd;
     private volatile int _committer;
 
@@ -22,7 +25,9 @@ internal sealed class CommitLog : LogCommitPolicy
         (Database, _log, _ask) = (database.Id, database.AppendOnlyFile.Log.SingleLog, ask);
         SectionStart = Tail;
         Internals.PolicyOf(_log) = this;
-        Internals.OnSaved(_log, _ => saved());
+        _barrier = Internals.DeviceOf(_log).Barrier!;
+        _notices = new(Internals.SavedHandlerOf(_log));
+        Internals.SetSavedHandler(_log, (Action<CommitInfo>)_notices.Add + (_ => saved()));
     }
 
     public int Database { get; }
@@ -50,19 +55,29 @@ internal sealed class CommitLog : LogCommitPolicy
     /// <inheritdoc/>
     public override bool AdmitCommit(long currentTail, bool commitRequired)
     {
-        if (_committer == Environment.CurrentManagedThreadId)
-            return commitRequired;
-        _ask();
-        return false;
+        if (_committer != Environment.CurrentManagedThreadId)
+        {
+            _ask();
+            return false;
+        }
+        if (commitRequired)
+            _barrier.Expect(currentTail);
+        return commitRequired;
     }
 
     /// <inheritdoc/>
-    public override void OnCommitCreated(TsavoriteLogRecoveryInfo info) =>
+    public override void OnCommitCreated(TsavoriteLogRecoveryInfo info)
+    {
+        _barrier.Place(info.UntilAddress);
         Volatile.Write(ref _commitEnd, info.UntilAddress);
+    }
 
     /// <inheritdoc/>
     public override void OnAttached(TsavoriteLog log) { }
 
     /// <inheritdoc/>
     public override void OnCommitFinished(TsavoriteLogRecoveryInfo info) { }
+
+    /// <summary>After its last commit.</summary>
+    public void Dispose() => _notices.Dispose();
 }

@@ -158,6 +158,7 @@ internal sealed class Commits : IAsyncDisposable
         Notify();
         await _lost.DisposeAsync().ConfigureAwait(false);
         Aborted.Dispose();
+        Array.ForEach(_logs, static log => log.Dispose());
     }
 
     private bool IsOver => _silos.Lost.IsCancellationRequested || _beginnings.IsClosed;

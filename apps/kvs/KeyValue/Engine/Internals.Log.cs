@@ -52,12 +52,17 @@ internal static partial class Internals
     public static void OnSaved(GarnetDatabase database, Action<CommitInfo> saved) =>
         Log.Saved.SetValue(PagesOf(database), saved);
 
-    /// <summary>The same for an append-only log, after what the engine does then.</summary>
-    public static void OnSaved(TsavoriteLog log, Action<CommitInfo> saved)
-    {
-        object pages = Log.AppendPages.GetValue(log)!;
-        Log.AppendSaved.SetValue(pages, (Action<CommitInfo>)Log.AppendSaved.GetValue(pages)! + saved);
-    }
+    /// <summary>What an append-only log does whenever more of it is saved.</summary>
+    public static Action<CommitInfo> SavedHandlerOf(TsavoriteLog log) =>
+        (Action<CommitInfo>)Log.AppendSaved.GetValue(Log.AppendPages.GetValue(log))!;
+
+    /// <summary>Replaces that.</summary>
+    public static void SetSavedHandler(TsavoriteLog log, Action<CommitInfo> saved) =>
+        Log.AppendSaved.SetValue(Log.AppendPages.GetValue(log), saved);
+
+    /// <summary>Where an append-only log is saved.</summary>
+    public static SiloDevice DeviceOf(TsavoriteLog log) =>
+        (SiloDevice)Log.AppendDevice.GetValue(Log.AppendPages.GetValue(log))!;
 
     /// <summary>What admits the commits of an append-only log.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "commitPolicy")]
@@ -132,6 +137,7 @@ internal static partial class Internals
             Saved = FieldOf(typeof(EnginePages), "FlushCallback", typeof(Action<CommitInfo>)),
             AppendPages = FieldOf(typeof(TsavoriteLog), "allocator"),
             AppendSaved = FieldOf(AppendPages.FieldType.BaseType!, "FlushCallback", typeof(Action<CommitInfo>)),
+            AppendDevice = FieldOf(AppendPages.FieldType.BaseType!, "device", typeof(IDevice)),
             Evict = FieldOf(typeof(EnginePages), "EvictCallback", typeof(Action<long, long>)),
             Mutable = FieldOf(typeof(EnginePages), "logMutableFraction", typeof(double)),
             Objects = FieldOf(s_withObjects, "objectLogDevice", typeof(IDevice)),

@@ -230,7 +230,7 @@ internal sealed partial class Leadership(SeatState seat, SiloSigns signs, SeatPo
         return _sessions.Explain(
             command,
             result.Error == RumError.OutOfMemory
-                ? _contention.Explain(result, silo => _silos.SilentNs(silo, signs.ObservedNs) == 0)
+                ? _contention.Explain(command, result, silo => _silos.SilentNs(silo, signs.ObservedNs) == 0)
                 : Recovery.Explain(result)
         );
     }

@@ -29,10 +29,13 @@ internal sealed class Handovers(DecreeCounter decrees, SiloTable silos, ShardTab
             return decrees.Refuse(RumError.OutOfMemory, $"{what} here, and no other silo that offers memory stays");
         long free = capacity.Free;
         if (!capacity.TryAdd(last, 1, out long needed))
+        {
+            silos.ContendReservations();
             return decrees.Refuse(
                 RumError.OutOfMemory,
                 $"{what} here, and the other silos have {ByteText.Format(free)} free for {ByteText.Format(needed)}"
             );
+        }
         // The ring would give some of its shards to the others that stop.
         SetHandsOver(silos.Values.Where(static it => it.IsStopping), true);
         return decrees.Refuse(RumError.Pending, $"{what} here");

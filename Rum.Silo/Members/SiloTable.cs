@@ -26,6 +26,13 @@ internal sealed class SiloTable
 
     public void MembersChanged() => _census = null;
 
+    /// <summary>Has all silos give back what they have reserved for sparse pages and do not use; only they know.</summary>
+    public void ContendReservations()
+    {
+        foreach (SiloRecord silo in Values)
+            silo.ReservationIsContended |= silo.Reserved > 0;
+    }
+
     public bool TryGetValue(ushort number, [NotNullWhen(true)] out SiloRecord? silo) =>
         _byNumber.TryGetValue(number, out silo);
 

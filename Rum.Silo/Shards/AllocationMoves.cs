@@ -126,12 +126,9 @@ internal sealed class AllocationMoves(ClusterPolicy policy, SiloTable silos, Sha
             group need.Value by silo
         ).All(bytes => bytes.Sum() <= silos[bytes.Key.Value].Free);
 
-    // Part of what is reserved for sparse pages may be unused; only the silos know.
     private void ContendReservations(SortedDictionary<int, long> needs)
     {
-        if (silos.Values.All(static it => it.Reserved == 0) || Find(needs, static it => it.Unallocated) is null)
-            return;
-        foreach (SiloRecord silo in silos.Values)
-            silo.ReservationIsContended |= silo.Reserved > 0;
+        if (silos.Values.Any(static it => it.Reserved > 0) && Find(needs, static it => it.Unallocated) is not null)
+            silos.ContendReservations();
     }
 }

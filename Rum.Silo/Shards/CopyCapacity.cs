@@ -3,7 +3,10 @@ using Rum.Core.Council;
 
 namespace Rum.Silo.StateMachine;
 
-/// <summary>Estimates whether the silos can hold further replicas of some shards. Valid for one log entry.</summary>
+/// <summary>
+/// Estimates whether the silos can hold further replicas of some shards. Valid for one log entry. A silo's whole
+/// reservation counts as sparse pages, so a refusal holds only after <see cref="SiloTable.ContendReservations"/>.
+/// </summary>
 internal sealed class CopyCapacity(SiloTable silos, ShardTable shards)
 {
     // Among more silos the total decides, and trying each shard on each silo would take long.

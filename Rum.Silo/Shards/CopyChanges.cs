@@ -22,7 +22,7 @@ internal sealed class CopyChanges(
             return policy.Execute(configure);
         SegmentRecord[] changed = [.. segments.Values.Where(it => it.FollowsCluster && it.Copies != configure.Copies)];
         if (Check(changed, configure.Copies) is { } refusal)
-            return decrees.Refuse(refusal);
+            return Refuse(refusal);
         Apply(changed, configure.Copies, followsCluster: true);
         return policy.Execute(configure);
     }
@@ -39,7 +39,7 @@ internal sealed class CopyChanges(
                 : set.Segments.Distinct().Select(it => segments[it.Value]),
         ];
         if (Check(changed, copies) is { } refusal)
-            return decrees.Refuse(refusal);
+            return Refuse(refusal);
         Apply(changed, copies, followsCluster: set.Copies == 0);
         return decrees.Done();
     }
@@ -49,15 +49,20 @@ internal sealed class CopyChanges(
     {
         bool matters =
             command is Join or Resume or Drain or RaiseLevel or OfferMemory or LimitSilo or Dropped
-            || command is SetQuota or CommitRestore or ReportRecovery;
+            || command is SetQuota or CommitRestore or ReportRecovery or ReserveSparse;
         if (!matters || Goal is not { } copies)
             return;
         SegmentRecord[] raised =
         [
             .. Lagging(copies).Where(it => quotas.CheckCopies(it.Key, it, copies) is null).SelectMany(static it => it),
         ];
-        if (CheckCapacity(raised, copies) is not null)
+        if (CheckCapacity(raised, copies) is { } lack)
+        {
+            // The silos answer with ReserveSparse, which must not ask them again.
+            if (lack.Error == RumError.OutOfMemory && command is not ReserveSparse)
+                silos.ContendReservations();
             return;
+        }
         Apply(raised, copies, followsCluster: true);
         policy.Execute(new Configure(copies, policy.DefaultRacks));
     }
@@ -86,6 +91,13 @@ internal sealed class CopyChanges(
         session.Value == 0
         || segment.Writer == session
         || (segment.Readers.Contains(session.Value) && !segment.IsPublished && !segment.Grantees.Contains(session));
+
+    private Result Refuse(Refusal refusal)
+    {
+        if (refusal.Error == RumError.OutOfMemory)
+            silos.ContendReservations();
+        return decrees.Refuse(refusal);
+    }
 
     private IEnumerable<IGrouping<KeyOwner, SegmentRecord>> Lagging(byte copies) =>
         ByOwner(segments.Values.Where(it => it.FollowsCluster && it.Copies < copies));

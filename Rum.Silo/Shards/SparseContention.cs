@@ -4,8 +4,9 @@ using Rum.Core.Council;
 namespace Rum.Silo.Council;
 
 /// <summary>
-/// An allocation is refused for lack of capacity only after the silos in its way have given back the unused part of
-/// their reservations for sparse pages. Until then the leader answers Pending, and the client asks again.
+/// An allocation, a further copy or a handover is refused for lack of capacity only after the silos in its way have
+/// given back the unused part of their reservations for sparse pages. Until then the leader answers Pending, and
+/// the client asks again.
 /// </summary>
 internal sealed class SparseContention(SeatState seat)
 {
@@ -23,7 +24,7 @@ internal sealed class SparseContention(SeatState seat)
             _trimmedNs.Remove(reserve.Silo);
     }
 
-    public Result Explain(Result result, Func<Member, bool> responds) =>
+    public Result Explain(Command command, Result result, Func<Member, bool> responds) =>
         result.Error == RumError.OutOfMemory
         && seat.Machine.ContendedSilos.Any(silo =>
             responds(silo) && (!_trimmedNs.TryGetValue(silo.Id, out long atNs) || seat.NowNs - atNs > FreshNs)
@@ -31,6 +32,10 @@ internal sealed class SparseContention(SeatState seat)
             ? result with
             {
                 Error = RumError.Pending,
+                // Their figures count whole reservations as data.
+                Message = command is Configure or SetCopies or HandOver
+                    ? "the silos are measuring their files and sparse segments"
+                    : result.Message,
             }
             : result;
 }

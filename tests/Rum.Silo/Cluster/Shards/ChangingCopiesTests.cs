@@ -50,6 +50,29 @@ public sealed class ChangingCopiesTests : IDisposable
     }
 
     [Fact]
+    public async Task Small_files_get_further_copies_although_silos_reserve_half_of_their_memory_for_files()
+    {
+        await StartClusterAsync();
+        await RumAsync("cluster", "copies", "1");
+        string file = _directory.File("file"),
+            text = string.Join('\n', Enumerable.Range(0, 100_000));
+        await File.WriteAllTextAsync(file, text);
+        // Enough extents for every silo to have some, and for their shares of a reservation to fill it.
+        string[] names = [.. Enumerable.Range(0, 12).Select(static it => $"directory{it}/file")];
+        foreach (string name in names)
+            await RumAsync("file", "cp", file, $"rum:{name}");
+
+        await RumAsync("cluster", "copies", "3");
+        await Task.WhenAll(_cluster.RestartAsync(0), _cluster.RestartAsync(2));
+        await Eventually.Async(
+            async () => await _cluster.TryStatusAsync() is { } status && TestCluster.IsWhole(status, Silos),
+            "all silos are up and vote"
+        );
+        foreach (string name in names)
+            Assert.Equal(text, (await _cluster.RumAsync("file", "cat", name)).Output);
+    }
+
+    [Fact]
     public async Task A_released_cluster_with_one_copy_is_upgraded_and_raised_and_survives_each_kill()
     {
         string released = await ReleaseBuilds.GetAsync(ReleaseBuilds.Newest);

@@ -58,6 +58,27 @@ public sealed class CopyChangeTests
     }
 
     [Fact]
+    public void A_reservation_that_is_mostly_unused_delays_the_second_copy_only_until_it_is_given_back()
+    {
+        var bench = new CopyBench(100);
+        var data = Assert.IsType<SegmentResult>(
+            bench.Council.Say(new Allocate(bench.Session, 0, 40 * Extent, 0, SegmentFlags.Sparse, default))
+        );
+        Reserve(1, 50 * Extent);
+        bench.Join(10);
+        Assert.Equal((1, 1), (bench.Status.Copies, bench.Council.Machine.ContendedSilos.Count()));
+        // The silo is asked only once, also if it does need that much.
+        Reserve(2, 30 * Extent);
+        Assert.Equal((1, 0), (bench.Status.Copies, bench.Council.Machine.ContendedSilos.Count()));
+        Reserve(3, Extent);
+        bench.Settle();
+        Assert.Equal([2], bench.CopiesOf(data));
+
+        void Reserve(ulong sequence, long bytes) =>
+            bench.Council.Say(new ReserveSparse(bench.Silos[0], bench.LifeOf(0).Incarnation, sequence, 0, bytes));
+    }
+
+    [Fact]
     public void A_quota_holds_back_only_its_tenant_and_only_while_it_is_too_small()
     {
         var bench = new CopyBench(100);

@@ -69,5 +69,20 @@ public sealed class HandoverTests
         Assert.Equal(0, bench.Status.Learning);
     }
 
+    [Fact]
+    public void It_is_not_refused_for_a_reservation_before_the_silo_was_asked_to_give_that_back()
+    {
+        var bench = new CopyBench(10, 10);
+        bench.Allocate(8, copies: 1);
+        Reserve(1, 10 * CopyBench.Extent);
+        Assert.Equal(RumError.OutOfMemory, HandOver(bench, 0).Error);
+        Assert.Equal(bench.Silos[1], Assert.Single(bench.Council.Machine.ContendedSilos).Id);
+        Reserve(2, 1 << 20);
+        Assert.Equal(RumError.Pending, HandOver(bench, 0).Error);
+
+        void Reserve(ulong sequence, long bytes) =>
+            bench.Council.Say(new ReserveSparse(bench.Silos[1], bench.LifeOf(1).Incarnation, sequence, 0, bytes));
+    }
+
     private static Result HandOver(CopyBench bench, int silo) => bench.Council.Say(new HandOver(bench.LifeOf(silo)));
 }

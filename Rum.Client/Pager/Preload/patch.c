@@ -4,12 +4,14 @@
 #include <dlfcn.h>
 #include <link.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "ending.h"
 #include "exec.h"
 #include "fork.h"
 #include "kernel.h"
 #include "mappings.h"
+#include "runtimes.h"
 #include "sites.h"
 
 enum { CALL = 0xe8, CALL_BYTES = 5 };
@@ -21,6 +23,7 @@ extern void *__curbrk __attribute__((weak));
 static void *own_mmap(void *address, size_t length, int protection, int flags, int file, off_t offset)
 {
     void *caller = __builtin_return_address(0);
+    if (protection & PROT_WRITE) runtimes_note_mapping(length, caller);
     return (void *)with_errno(mappings_mmap(address, length, protection, flags, file, offset, caller));
 }
 
@@ -28,6 +31,7 @@ static int own_munmap(void *address, size_t length) { return (int)with_errno(map
 
 static int own_mprotect(void *address, size_t length, int protection)
 {
+    if (protection & PROT_WRITE) runtimes_note_mapping(length, __builtin_return_address(0));
     return (int)with_errno(mappings_mprotect(address, length, protection));
 }
 

@@ -41,6 +41,10 @@ void *runtimes_wrap_java(void *create);
 /* Starts a thread that asks for a full collection at a limit, which then rises with the live data. */
 void runtimes_watch_java(void *machine, void *jni, size_t limit_mib, size_t young_mib);
 
+/* The same for Node.js, which needs no thread. It is told of the writable memory that the C library's callers map. */
+void runtimes_watch_node(size_t limit_mib);
+void runtimes_note_mapping(size_t bytes, const void *caller);
+
 /* Removes the variable that a .NET parent was given. */
 void runtimes_forget_dotnet(void);
 

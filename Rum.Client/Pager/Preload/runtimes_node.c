@@ -5,10 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "runtimes.h"
 
-enum { DEFAULT_MIB_MAX = 4 << 10, FIRST_LIMIT_MIB = 256, GROWTH_PERCENT_MIN = 30, GROWTH_PERCENT_MAX = 300 };
+enum { DEFAULT_MIB_MAX = 4 << 10 };
 
 /* A size from a file, as with --env-file, is not seen here. Node.js applies it later, so it still wins. */
 static int has_size(void)
@@ -20,22 +21,6 @@ static int has_size(void)
     return found;
 }
 
-/*
- * Under a high limit V8 lets the heap grow by up to 300% between collections. A heap that fitted the default limit must
- * stay within two thirds of local memory. 0 leaves the choice to V8.
- */
-static long growth_percent(size_t local)
-{
-    long percent = (long)local * 200 / 3 / DEFAULT_MIB_MAX - 100;
-    return percent >= GROWTH_PERCENT_MAX ? 0 : percent < GROWTH_PERCENT_MIN ? GROWTH_PERCENT_MIN : percent;
-}
-
-/* Under a high limit V8's first full collection ignores how much memory there is. 0 leaves the choice to V8. */
-static size_t first_limit(size_t local)
-{
-    return local / 4 < FIRST_LIMIT_MIB ? local / 4 : 0;
-}
-
 void runtimes_size_node(void)
 {
     /* Other programs that embed V8 may carry bytecode, which is valid only for the flags that it was built with. */
@@ -45,8 +30,10 @@ void runtimes_size_node(void)
     void (*set_flags)(const char *) = (void (*)(const char *))dlsym(RTLD_DEFAULT, "_ZN2v82V818SetFlagsFromStringEPKc");
     struct heap_sizes sizes;
     if (set_flags == NULL || has_size() || !runtimes_measure(&sizes)) return;
-    char flags[128];
-    snprintf(flags, sizeof flags, "--max-old-space-size=%zu --initial-old-space-size=%zu --heap-growing-percent=%ld",
-             sizes.heap, first_limit(sizes.local), growth_percent(sizes.local));
-    set_flags(flags);
+    /* Any flag but a maximum size would make V8 reject code that was cached without it. */
+    char flag[64];
+    snprintf(flag, sizeof flag, "--max-old-space-size=%zu", sizes.heap);
+    set_flags(flag);
+    /* Under its own limit, V8 lets a small heap grow to half of that. */
+    runtimes_watch_node(MIN(sizes.local / 2, DEFAULT_MIB_MAX) / 2);
 }

@@ -60,6 +60,10 @@ public sealed class RuntimeTests(RuntimeWorkloads workloads) : IClassFixture<Run
         Assert.Equal(100 << 20, await JavaFlagAsync(1000, "InitialHeapSize", "RUM_RUN_MEMORY=400M"));
 
     [Fact]
+    public Task Node_accepts_code_that_was_cached_without_RUM() =>
+        IsAsWithoutRumAsync("node", "node -p 'v8.cachedDataVersionTag()'");
+
+    [Fact]
     public async Task A_limit_above_the_cgroup_namespace_counts()
     {
         Assert.SkipUnless(Directory.Exists("/sys/fs/cgroup/memory"), "only cgroup v1 shows such a limit");
@@ -108,6 +112,7 @@ public sealed class RuntimeTests(RuntimeWorkloads workloads) : IClassFixture<Run
     [SoakData("java", 1800, "java -XX:+UseG1GC Records 300 10 1000")]
     [SoakData("node", LocalMib, "node records.js 130 8 1000")]
     [InlineData("node", 300, "node records.js 40 16 1000")]
+    [InlineData("node", 300, "node -e 'new worker_threads.Worker(`./records.js`, { argv: [40, 16, 1000] })'")]
     [Trait("kind", "long")]
     public async Task Garbage_is_collected_before_it_would_be_paged(string runtime, int mib, string command) =>
         Assert.Matches(@"evictions +0\b", await workloads.RunAsync(runtime, mib, $"exec {command}", "--stats"));

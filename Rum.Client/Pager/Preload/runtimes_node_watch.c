@@ -66,7 +66,7 @@ void runtimes_note_mapping(size_t bytes, const void *caller)
     /* An interrupt allocates, and malloc holds its lock while it maps. */
     if (least_limit == 0 || callers_find(caller) != CALLER_OTHER) return;
     void *isolate = v8.current_isolate();
-    if (isolate == NULL || (mapped += bytes) < LOOK_BYTES) return;
+    if (isolate == NULL || atomic_fetch_add(&mapped, bytes) + bytes < LOOK_BYTES) return;
     mapped = 0;
     int error = errno;
     v8.interrupt(isolate, collect_at_limit, NULL);

@@ -225,7 +225,7 @@ bench: all ## Measure the figures of docs/reference/benchmarks.md, except the co
 bench-cache: all ## Compare the cache policy with LRU, S3-FIFO and the optimum on real programs' traces
 	$(if $(ONLY_LIST),@:,@eng/install.sh tests && eng/bench-cache.sh)
 
-bench-estimate: all ## Compare the faults that rum run --stats estimates for more memory with real runs; PROGRAMS="graph sort"
+bench-estimate: all ## Run programs with the limits that rum run --stats suggests; PROGRAMS="graph sort" REPEATS=3
 	$(if $(ONLY_LIST),@:,@eng/install.sh programs && eng/bench-estimate.sh)
 
 format: ## Format the C# code

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Runs each program of bench/Suite/BesideSwap/Workload.cs with a cache of 40% of its peak memory, and compares the faults
-# that rum run --stats estimates for 1.5 and 2 times that cache with those of real runs.
+# Runs each program of bench/Suite/BesideSwap/Workload.cs with half of its peak memory, and then with the two limits that
+# rum run --stats suggests. Each waiting time is the median of REPEATS=3 runs.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=eng/demo-silos.sh
@@ -10,30 +10,65 @@ export RUM_MACHINES=$directory/machines.csv RUM_TRANSPORT=udp
 workloads=$PWD/bench/workloads
 cd "$directory"
 
-# statistics CACHE_MIB COMMAND...
-statistics() { { "$RUM" run --require --stats --cache "$1M" -- "${@:2}" > /dev/null; } 2>&1; }
-faults() { awk '$1 == "faults" { print $2 }'; }
+group=/sys/fs/cgroup/memory$(awk -F: '$2 == "memory" { print $3 }' /proc/self/cgroup)/rum-estimate-$$
+if mkdir "$group" 2> /dev/null; then
+    trap 'finish; rmdir "$group"' EXIT
+    say "The limit is a cgroup's."
+else
+    group=
+    say "No cgroup v1 can be made here, so the limit is --memory."
+fi
 
-# compare NAME CACHE_MIB COMMAND...
-compare() {
-    [[ " ${PROGRAMS:-$1} " == *" $1 "* ]] || return 0
-    local first estimates real step
-    sh "$workloads/prepare.sh" "$1"
-    first=$(statistics "${@:2}")
-    mapfile -t estimates < <(grep -oP 'about \K[\d,]+' <<< "$first" | tr -d ,)
-    printf '%-9s | %3s | %7s' "$1" "$2" "$(faults <<< "$first")"
-    for step in 0 1; do
-        real=$(statistics $(($2 * (3 + step) / 2)) "${@:3}" | faults)
-        awk '{ printf " | %7d | %7d | %.2f", $1, $2, $1 / $2 }' <<< "${estimates[step]} $real"
-    done
-    echo
+# limited BYTES COMMAND...: leaves report.json.
+limited() (
+    local limit=(--memory "$1")
+    if [ -n "$group" ]; then
+        limit=()
+        echo "$1" > "$group/memory.limit_in_bytes"
+        echo $BASHPID > "$group/cgroup.procs"
+    fi
+    exec "$RUM" run --require --report report.json "${limit[@]}" -- "${@:2}" > /dev/null
+)
+figure() { grep -oP "\"$1\":\K[\d.]+" report.json; }
+median() { sort -g | awk '{ all[NR] = $1 } END { print all[int((NR + 1) / 2)] }'; }
+
+# waiting BYTES COMMAND...: prints the seconds, and leaves the suggested limits of each run in two files.
+waiting() {
+    rm -f halving fitting
+    for _ in $(seq "${REPEATS:-3}"); do
+        limited "$@"
+        figure half_wait_limit_bytes >> halving
+        figure no_paging_limit_bytes >> fitting
+        figure waited_seconds
+    done | median
 }
 
-echo "program | cache MiB | faults | 1.5 times: estimate | real | ratio | twice: estimate | real | ratio"
-compare graph 166 ./graph
-compare dataframe 194 /usr/bin/python3 dataframe.py
-compare sql 190 sqlite3 :memory: ".read orders.sql"
-compare threads 180 ./threads
-compare compiler 170 g++ -std=c++20 -g -S -o - -frandom-seed=1 report.cpp
-compare jvm 204 java -Xmx512m -XX:+UseG1GC -cp . Sessions
-compare sort 176 sort -S 600M lines.txt
+# The largest resident size of any process of the command, without RUM.
+peak_bytes() {
+    /usr/bin/python3 -c 'import resource, subprocess, sys
+subprocess.run(sys.argv[1:], stdout=subprocess.DEVNULL, check=True)
+print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss << 10)' "$@"
+}
+
+# compare NAME COMMAND...
+compare() {
+    [[ " ${PROGRAMS:-$1} " == *" $1 "* ]] || return 0
+    local peak before halving fitting after
+    sh "$workloads/prepare.sh" "$1"
+    peak=$(peak_bytes "${@:2}")
+    before=$(waiting $((peak / 2)) "${@:2}")
+    halving=$(median < halving) fitting=$(median < fitting)
+    after=$(waiting "$halving" "${@:2}")
+    limited "$fitting" "${@:2}"
+    awk '{ printf "%-9s | %3d | %5.2f | %3d | %5.2f | %.2f | %3d | %.2f | %d\n", $1, $2 / 2 ^ 20, $3, $4 / 2 ^ 20, $5, $5 / $3, $6 / 2 ^ 20, $6 / $2, $7 }' \
+        <<< "$1 $peak $before $halving $after $fitting $(figure evictions)"
+}
+
+echo "program | peak MiB | waited s at half | first limit MiB | waited s | ratio | second limit MiB | of the peak | evictions"
+compare graph ./graph
+compare dataframe /usr/bin/python3 dataframe.py
+compare sql sqlite3 :memory: ".read orders.sql"
+compare threads ./threads
+compare compiler g++ -std=c++20 -g -S -o - -frandom-seed=1 report.cpp
+compare jvm java -Xmx512m -XX:+UseG1GC -cp . Sessions
+compare sort sort -S 600M lines.txt

@@ -62,9 +62,6 @@ internal sealed record PagerStatistics
     /// <summary>The same with twice the cache.</summary>
     internal long FaultsWithTwice { get; init; }
 
-    /// <summary>The mean cache limit at the faults on evicted pages; 0 if there were none.</summary>
-    internal long RefaultCacheBytes { get; init; }
-
     /// <summary>The sum of the times that faults have taken.</summary>
     internal long WaitedNs { get; init; }
 
@@ -81,7 +78,6 @@ internal sealed record PagerStatistics
             Faults = Faults + other.Faults,
             FaultsWithHalfMore = FaultsWithHalfMore + other.FaultsWithHalfMore,
             FaultsWithTwice = FaultsWithTwice + other.FaultsWithTwice,
-            RefaultCacheBytes = RefaultCacheBytes + other.RefaultCacheBytes,
             WaitedNs = WaitedNs + other.WaitedNs,
             ZeroFills = ZeroFills + other.ZeroFills,
             PagesFetched = PagesFetched + other.PagesFetched,

@@ -133,6 +133,9 @@ internal sealed class FreeMemory : IDisposable
         return free.Limit;
     }
 
+    /// <summary>The limit under which so many bytes fit beside the reserve.</summary>
+    internal static long LimitFor(long bytes) => bytes + ReserveOf(bytes + bytes / (ReservePart - 1), lean: false);
+
     /// <summary>How long it takes other memory to use up so many free pages and the reserve.</summary>
     internal long SafePauseNs(long freePages) =>
         Math.Max(PauseNsMin, (freePages + (Reserve >> Layout.PageShift)) * GrowthNsPerPage);

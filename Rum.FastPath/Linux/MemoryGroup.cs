@@ -7,11 +7,15 @@ internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, 
     private const long ReclaimableMin = 1 << 20;
 
     private long _refaults = -1;
+    private long _usage;
 
     internal long Limit { get; private set; } = long.MaxValue;
 
     /// <summary>Cached files and kernel caches give way, but the program's code should not have to.</summary>
     internal long Reclaimable { get; private set; }
+
+    /// <summary>The usage that the kernel cannot reclaim.</summary>
+    internal long Held => _usage - Reclaimable;
 
     internal long Anonymous { get; private set; }
 
@@ -43,7 +47,7 @@ internal sealed class MemoryGroup(bool unified, int limit, int high, int usage, 
             Limit = ProcFile.NumberAfter(ProcFile.Read(statistics, buffer), "\nhierarchical_memory_limit "u8, Limit);
     }
 
-    internal long ReadUsage(Span<byte> buffer) => ProcFile.NumberAfter(ProcFile.Read(usage, buffer), ""u8);
+    internal long ReadUsage(Span<byte> buffer) => _usage = ProcFile.NumberAfter(ProcFile.Read(usage, buffer), ""u8);
 
     /// <summary>Returns how many pages of files were read again after their eviction since the last call.</summary>
     internal long ReadStatistics(Span<byte> buffer, long mappedShared)

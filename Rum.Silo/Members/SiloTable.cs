@@ -26,7 +26,9 @@ internal sealed class SiloTable
 
     public void MembersChanged() => _census = null;
 
-    /// <summary>Has all silos give back what they have reserved for sparse pages and do not use; only they know.</summary>
+    /// <summary>
+    /// Has all silos give back what they have reserved for sparse pages and do not use; only they know.
+    /// </summary>
     public void ContendReservations()
     {
         foreach (SiloRecord silo in Values)

@@ -23,8 +23,11 @@ internal interface IJobCluster
     /// <summary>Once it is connected: another channel. Throws <see cref="CallException"/>.</summary>
     IPageChannel OpenChannel();
 
-    /// <summary>The text for --stats.</summary>
+    /// <summary>The counters for --stats.</summary>
     string DescribeStatistics();
+
+    /// <summary>The text for --report.</summary>
+    string DescribeAsJson(JobSummary summary, bool hasEnded);
 
     /// <summary>Names a page with its shard and its silos.</summary>
     string Describe(PageTrouble trouble);

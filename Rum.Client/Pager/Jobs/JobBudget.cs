@@ -47,6 +47,9 @@ internal sealed class JobBudget(
     private long _fetchedAtCheck;
     private long _evictionsAtGrant;
 
+    // The most shared memory that one process has. The others probably map the same.
+    private long _sharedPages;
+
     // By the machine and the cgroups alone: the pages that are free, and the size that the cache could have.
     private long _freePages;
     private long _sizeByMemory;
@@ -57,6 +60,11 @@ internal sealed class JobBudget(
 
     /// <summary>The smallest limit that applies, in bytes.</summary>
     internal long LimitBytes => memoryPages > 0 ? Math.Min(memoryPages << Layout.PageShift, free.Limit) : free.Limit;
+
+    /// <summary>Whether a cgroup or a limit on the job's memory decides the cache's size.</summary>
+    internal bool HasOwnLimit => cachePages == 0 && stall is null && (memoryPages > 0 || free.Tightest is not null);
+
+    internal JobPeaks Peaks { get; } = new();
 
     /// <summary>Whether the job has no room but by the cache's smallest size, or by overdrawing.</summary>
     internal bool IsExhausted { get; private set; }
@@ -79,6 +87,9 @@ internal sealed class JobBudget(
     /// <summary>Whether at least half of the reserve is free.</summary>
     internal bool HasReserve => _freePages + (free.Reserve >> Layout.PageShift) / 2 >= 0;
 
+    // If the cgroup is the job's limit, that must also cover the kernel's memory and other programs there.
+    private long? HeldByGroup => HasOwnLimit && memoryPages == 0 ? free.Tightest!.Held >> Layout.PageShift : null;
+
     /// <summary>A pager that sleeps must measure again before other memory can have used up the reserve.</summary>
     internal long MeasureByNs => _measuredNs + free.SafePauseNs(_freePages);
 
@@ -97,7 +108,7 @@ internal sealed class JobBudget(
             _busyUntilNs = nowNs + BusyNs;
         _fetchedAtCheck = engine.Core.Counts.Fetched;
         FollowGroups();
-        Measure(nowNs);
+        MeasureAll(nowNs);
         if (stall is null)
             return;
         int pages = stall.PagesToEvict(
@@ -108,6 +119,21 @@ internal sealed class JobBudget(
         );
         engine.Evictor.Shed(Math.Min(pages, engine.Slots.Free));
         engine.Evictor.Unstick();
+    }
+
+    /// <summary>Also counts what only <see cref="Peaks"/> needs.</summary>
+    internal void MeasureAll(long nowNs)
+    {
+        long blank = _sharedPages = 0;
+        foreach (JobProcess process in processes)
+        {
+            (long shared, long covered) = process.Status.ReadSizes();
+            _sharedPages = Math.Max(_sharedPages, shared);
+            // An evicted page of zeros is forgotten, but the kernel's page table for it stays.
+            blank += process.IsWatched ? Math.Max(covered - process.Table.Used, 0) : 0;
+        }
+        Peaks.Zeros = Math.Min(blank, engine.Core.Policy.BlankEvictions);
+        Measure(nowNs);
     }
 
     /// <summary>Observes the cgroups of a process that has joined.</summary>
@@ -131,22 +157,32 @@ internal sealed class JobBudget(
 
     internal void Measure(long nowNs, bool thorough = true)
     {
+        bool countsAll = memoryPages > 0 || thorough,
+            shares = false;
         long local = 0,
+            remote = 0,
             stopped = 0,
             unwatched = 0,
-            anonymous = memoryPages > 0 ? ProcFile.AnonymousPages(_ownStatm) : 0;
-        bool lean = nowNs < _busyUntilNs;
+            anonymous = countsAll ? ProcFile.AnonymousPages(_ownStatm) : 0;
         foreach (JobProcess process in processes)
         {
             local += process.Table.Local;
             stopped += process.IsStopped ? process.Table.Local : 0;
             unwatched += process.IsWatched ? 0 : process.AnonymousPages;
-            anonymous += memoryPages > 0 ? process.AnonymousPages : 0;
-            // Evicting a shared page frees no memory, which only the next measurement shows.
-            lean &= !process.Space.HasRelatives;
+            anonymous += countsAll ? process.AnonymousPages : 0;
+            remote += process.Table.Used - process.Table.Local;
+            shares |= process.Space.HasRelatives;
         }
+        // Evicting a shared page frees no memory, which only the next measurement shows.
+        bool lean = nowNs < _busyUntilNs && !shares;
         UnwatchedBytes = unwatched << Layout.PageShift;
         (_measuredNs, _freePages) = (nowNs, free.Measure(lean, thorough) >> Layout.PageShift);
+        // Relatives count the remote pages that they share several times.
+        remote = shares ? Math.Min(remote, engine.Slots.Used) : remote;
+        if (thorough)
+            Peaks.Add(local + unwatched, remote, HeldByGroup ?? anonymous + _sharedPages);
+        else if (!shares)
+            Peaks.Add(local + unwatched, remote);
         _freePages -= ForkPages + (engine.Core.Channel is null ? ConnectionPages : 0);
         _sizeByMemory = local + unwatched + _freePages;
         // Whichever has to be read back more often, files or remote pages, gains memory from the other.

@@ -21,6 +21,11 @@ internal sealed record JobOptions
     /// <summary>Whether the pager refuses to start while the silos are full.</summary>
     internal bool RequiresCapacity { get; init; }
 
+    internal bool PrintsStatistics { get; init; }
+
+    /// <summary>A full path.</summary>
+    internal string? ReportFile { get; init; }
+
     internal WorkerCount Workers { get; init; }
 
     internal byte Copies { get; init; }

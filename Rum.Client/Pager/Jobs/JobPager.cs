@@ -23,6 +23,7 @@ internal sealed class JobPager : IDisposable
     private readonly JobEngine _engine;
     private readonly JobCapacity _capacity;
     private readonly JobBudget _budget;
+    private readonly SummaryReports _summary;
     private readonly RoomWait _roomWait;
     private readonly JobMembers _members;
     private readonly JobWaiter _waiter;
@@ -47,10 +48,11 @@ internal sealed class JobPager : IDisposable
             options.MemoryBytes >> Layout.PageShift,
             options.MaxStall is { } share ? new(share) : null
         );
-        Reports = new(_free, _budget, _engine.Room, _capacity, cluster.DescribeStatistics);
+        Reports = new(_free, _budget, _engine.Room, _capacity);
+        _summary = new(options, cluster, _engine, _budget, Reports);
         _roomWait = new(_engine, _budget, _capacity, Reports, TimeoutNs);
         var adopter = new MappingAdopter(process => ReadMessages(process, MonotonicClock.NowNs));
-        _members = new(listener, _processes, _engine, _budget, _roomWait, adopter, Reports);
+        _members = new(listener, _processes, _engine, _budget, _roomWait, adopter, Reports, _summary);
         _members.WakeOn(orders.Done.Descriptor);
         _workers = WorkerThreads.Open(_engine.Workers, options.Workers, cluster.OpenChannel, Reports.Say);
         if (_workers is not null)
@@ -187,6 +189,7 @@ internal sealed class JobPager : IDisposable
             PagerNative.Madvise(start, (nuint)bytes, PagerNative.MadvDontNeed);
         _capacity.Check(nowNs);
         Reports.Check(_members.IsWatched);
+        _summary.Check(nowNs);
         Reports.Outage = null;
         ReportWait(_engine.Core.Reader.Check(TimeoutNs, nowNs));
         ReportWait(_engine.Core.Writer.Oldest(nowNs));

@@ -6,13 +6,7 @@ using Rum.Pager.Paging;
 namespace Rum.Pager.Jobs;
 
 /// <summary>What the user is told about a job, on the stderr of its oldest process that has one.</summary>
-internal sealed class JobReports(
-    FreeMemory free,
-    JobBudget budget,
-    CacheRoom room,
-    JobCapacity capacity,
-    Func<string> statistics
-)
+internal sealed class JobReports(FreeMemory free, JobBudget budget, CacheRoom room, JobCapacity capacity)
 {
     // The first check after a job is watched comes before its pages are counted.
     private const int UnpagedChecksMin = 3;
@@ -70,8 +64,6 @@ internal sealed class JobReports(
         }
         Volatile.Write(ref _processes, Array.FindAll(_processes, other => other != process));
     }
-
-    internal void WriteStatistics(JobProcess process) => process.Stderr.TryWriteLine(statistics().TrimEnd('\n'));
 
     /// <summary>Says what keeps a process from being paged safely, each kind once for the job.</summary>
     internal void Hazards(JobProcess process)

@@ -11,10 +11,14 @@
 #include "settings.h"
 #include "witness.h"
 
-static void print_statistics(void)
+static int is_first(void) { return settings.first == KERNEL(getpid, 0); }
+
+/* A process may have reached its peak since the pager's last look. */
+static void summarize(void)
 {
+    if (mover_control() == NULL) return;
     uint64_t signals = lock_take();
-    mover_request(REQUEST_STATISTICS);
+    mover_request(is_first() ? REQUEST_STATISTICS : REQUEST_PEAK);
     lock_release(signals);
 }
 
@@ -34,8 +38,12 @@ void ending_warn(void)
 void ending_prepare(void)
 {
     ending_warn();
-    if ((settings.statistics || settings.ends_container) && settings.first == KERNEL(getpid, 0)) {
-        if (settings.statistics && mover_control() != NULL) print_statistics();
-        if (settings.ends_container) release_capacity(mover_control());
-    }
+    if (settings.summarizes) summarize();
+    if (settings.ends_container && is_first()) release_capacity(mover_control());
+}
+
+void ending_note_exec(int is_under_way)
+{
+    struct control *control = mover_control();
+    if (settings.summarizes && control != NULL && is_first()) control->executes = (uint32_t)is_under_way;
 }

@@ -63,8 +63,11 @@ static int retries_untraced(long attachment, const char *path, long error)
 
 long exec_finish(long prepared, const char *path, char *const words[], char *const environment[])
 {
+    ending_note_exec(1);
     long error = KERNEL(execve, path, words, environment);
-    return retries_untraced(prepared, path, error) ? KERNEL(execve, path, words, environment) : error;
+    if (retries_untraced(prepared, path, error)) error = KERNEL(execve, path, words, environment);
+    ending_note_exec(0);
+    return error;
 }
 
 static int exec_at(int folder, const char *path, char *const words[], char *const environment[], int flags)
@@ -74,8 +77,10 @@ static int exec_at(int folder, const char *path, char *const words[], char *cons
         end = stpcpy(text_put_number(stpcpy(whole, "/proc/self/fd/"), (unsigned)folder), *path == 0 ? "" : "/");
     text_copy(end, sizeof whole - (size_t)(end - whole), path);
     long prepared = exec_prepare(whole, environment);
+    ending_note_exec(1);
     long error = KERNEL(execveat, folder, path, words, environment, flags);
     if (retries_untraced(prepared, whole, error)) error = KERNEL(execveat, folder, path, words, environment, flags);
+    ending_note_exec(0);
     return (int)with_errno(error);
 }
 

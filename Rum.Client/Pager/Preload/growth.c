@@ -161,5 +161,5 @@ void growth_begin(void)
     int is_first = settings.first == KERNEL(getpid, 0);
     /* For its heap until it joins. Later it may have confined itself, and a system call could kill it. */
     int lacks_room = !is_first && !growth_add_local(settings.small / 2);
-    look(lacks_room || (is_first && (settings.requires || settings.statistics)));
+    look(lacks_room || (is_first && (settings.requires || settings.summarizes)));
 }

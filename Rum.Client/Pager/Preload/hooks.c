@@ -11,6 +11,7 @@
 #include "exec.h"
 #include "growth.h"
 #include "kernel.h"
+#include "mappings.h"
 #include "mover.h"
 #include "robust.h"
 #include "sandbox.h"
@@ -103,7 +104,8 @@ static int needs_library(const struct call *call)
         case SYS_brk: return 1;
         /* An exiting thread of musl unmaps its own stack. */
         case SYS_munmap: return growth_is_watched() && (uintptr_t)call - (uintptr_t)call->a[0] >= (size_t)call->a[1];
-        case SYS_madvise: return growth_is_watched() || (int)call->a[2] == MADV_RANDOM;
+        case SYS_madvise:
+            return growth_is_watched() || (int)call->a[2] == MADV_RANDOM || mappings_is_cold_advice((int)call->a[2]);
         default: return calls_is_fork(call->number, call->a);
     }
 }

@@ -67,14 +67,16 @@ static void before_unpaged(size_t length, int protection, int flags, int file)
 }
 
 /* Needs the lock. */
-static void watch(long start, size_t length)
+static void request_range(uint32_t request, long start, size_t length)
 {
     struct control *control = mover_control();
     if (control == NULL || length == 0) return;
     control->start = (uint64_t)start;
     control->bytes = whole_pages(length);
-    mover_request(REQUEST_WATCH);
+    mover_request(request);
 }
+
+static void watch(long start, size_t length) { request_range(REQUEST_WATCH, start, length); }
 
 /* For a mapping that was made without the lock, while the pager may have started to watch. */
 static void grew_unwatched(long start, size_t length, int writable)
@@ -182,12 +184,23 @@ static int would_mark(uintptr_t start, size_t length, int advice)
 /* Where the page map cannot be read, guards are installed so many more times. */
 enum { GUARD_REPEATS = 8 };
 
+int mappings_is_cold_advice(int advice) { return advice == MADV_COLD || advice == MADV_PAGEOUT; }
+
+static void report_cold(long start, size_t length)
+{
+    if (mover_control() == NULL) return;
+    uint64_t signals = lock_take();
+    request_range(REQUEST_COLD, start, length);
+    lock_release(signals);
+}
+
 long mappings_madvise(void *address, size_t length, int advice)
 {
     if (would_mark((uintptr_t)address, length, advice)) return 0;
     long result = advice == MADV_DONTNEED || advice == MADV_FREE || advice == GUARD_INSTALL
         ? change(SYS_madvise, (long)address, (long)length, advice, 0, 0)
         : KERNEL(madvise, address, length, advice);
+    if (result == 0 && mappings_is_cold_advice(advice)) report_cold((long)address, length);
     /*
      * The pager has forgotten freed pages, so it could never evict them if they stayed. Guards take the markers of
      * remote pages away, but only an event frees their slots and stops a page that is just leaving or arriving.

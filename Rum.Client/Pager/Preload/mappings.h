@@ -20,4 +20,7 @@ size_t mappings_brk(size_t end);
 /* Reports private anonymous memory that the loader has mapped for the library with some code. */
 void mappings_add(long start, size_t length, void *code);
 
+/* Whether the advice makes its pages leave first. */
+int mappings_is_cold_advice(int advice);
+
 #endif

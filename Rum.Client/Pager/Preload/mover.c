@@ -73,6 +73,7 @@ static int close_inherited(void)
 static const char *introduce(const int *files, int count, uint64_t flags)
 {
     flags |= (settings.user_mode ? JOIN_MARKED_ONLY : 0) | (settings.statistics ? JOIN_KEEP_STDERR : 0);
+    flags |= settings.first == KERNEL(getpid, 0) ? JOIN_FIRST : 0;
     /* A pager exits with its last process, and may just be doing so. */
     for (int tries = pager >= 0 ? 1 : JOIN_TRIES; tries > 0; tries--) {
         if (pager < 0) pager = connection_open();

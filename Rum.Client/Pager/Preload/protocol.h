@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { PROTOCOL_VERSION = 8, BATCH_PAGES = 256, REASON_BYTES = 1000 };
+enum { PROTOCOL_VERSION = 9, BATCH_PAGES = 256, REASON_BYTES = 1000 };
 
 /* Messages on the socket. JOIN carries the descriptors below; the pager replies to all but LOOK. */
 enum { MESSAGE_JOIN = 1, MESSAGE_FORK, MESSAGE_LOOK, MESSAGE_ROOM, MESSAGE_UNPAGED, MESSAGE_END };
@@ -15,8 +15,9 @@ enum { FILE_FAULTS, FILE_CONTROL, FILE_PAGEMAP, FILE_SMAPS, FILE_STATM, FILE_STD
 /*
  * MARKED_ONLY: page only mappings with MADV_SEQUENTIAL. Otherwise: all but those with MADV_RANDOM.
  * NO_PAGEMAP: the process may not open its page map, so the pager does.
+ * FIRST: the job ends with this process.
  */
-enum { JOIN_MARKED_ONLY = 1, JOIN_KEEP_STDERR = 2, JOIN_NO_PAGEMAP = 4 };
+enum { JOIN_MARKED_ONLY = 1, JOIN_KEEP_STDERR = 2, JOIN_NO_PAGEMAP = 4, JOIN_FIRST = 8 };
 
 /* The argument of MESSAGE_UNPAGED is the bytes of whole pages plus one of these. A refusal is a warning to print. */
 enum { UNPAGED_STACK, UNPAGED_LOCKED, UNPAGED_FILE, UNPAGED_SHARED };
@@ -31,8 +32,21 @@ struct reply {
     char reason[REASON_BYTES];
 };
 
-/* The mover carries out WATCH and STOP itself, and sends MESSAGE_LOOK for the others. */
-enum { REQUEST_NONE, REQUEST_WATCH, REQUEST_GROW, REQUEST_FORKED, REQUEST_STATISTICS, REQUEST_REMAPPED, REQUEST_STOP };
+/*
+ * The mover carries out WATCH and STOP itself, and sends MESSAGE_LOOK for the others. For the job's summary, the first
+ * process sends STATISTICS before its exit, and the others PEAK.
+ */
+enum {
+    REQUEST_NONE,
+    REQUEST_WATCH,
+    REQUEST_GROW,
+    REQUEST_FORKED,
+    REQUEST_STATISTICS,
+    REQUEST_REMAPPED,
+    REQUEST_STOP,
+    REQUEST_PEAK,
+    REQUEST_COLD,
+};
 
 /*
  * The mover must not touch a mapping that has changed since the pager chose its pages. The kernel refuses that only
@@ -66,7 +80,7 @@ struct control {
     _Atomic uint32_t evicted; /* whether a page has ever left this process */
     uint32_t batch_pages;
     uint64_t secret;
-    /* WATCH: the range; GROW: bytes that are mapped, and then bytes that may be; JOIN: bytes of smaps in pages */
+    /* WATCH, COLD: the range; GROW: bytes that are mapped, and then bytes that may be; JOIN: bytes of smaps in pages */
     uint64_t start, bytes;
     uint64_t addresses[BATCH_PAGES];
     uint8_t outcomes[BATCH_PAGES];
@@ -80,6 +94,7 @@ struct control {
     _Atomic uint32_t checks_moves; /* the batch needs that answer before its moves; reset when it has come */
     uint32_t marks;                /* whether the kernel keeps a marker for a page that has left (RemoteMarkers.cs) */
     uint8_t unmarked[BATCH_PAGES]; /* the page has left without one, so the pager must set it */
+    _Atomic uint32_t executes;     /* the first process is in exec, so the job does not end with this connection */
     _Alignas(4096) char pages[BATCH_PAGES][4096];
 };
 

@@ -126,6 +126,8 @@ const char *settings_read(char **environment, const char *program, const char *p
     settings.environment = environment;
     settings.maps = is_set("RUM_RUN_MMAP", "on");
     settings.statistics = is_set("RUM_RUN_STATS", "on");
+    const char *report = text_variable(environment, "RUM_RUN_REPORT");
+    settings.summarizes = settings.statistics || (report != NULL && *report != 0);
     settings.requires = is_set("RUM_RUN_REQUIRE", "on");
     settings.copies = is_set("RUM_PAGER", "copy");
     cpus_remember();

@@ -16,6 +16,7 @@ extern struct settings {
     int evicts_early;   /* RUM_CACHE or RUM_RUN_MAX_STALL: pages may leave although they fit */
     int copies;         /* RUM_PAGER=copy */
     int statistics;     /* print them on exit */
+    int summarizes;     /* that, or write a report */
     int requires;       /* exit if there is no remote memory */
     int is_starter;     /* this process only starts the job (starter.h) */
     int children;       /* programs that it starts should be paged too */

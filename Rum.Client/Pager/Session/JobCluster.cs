@@ -35,9 +35,23 @@ internal sealed class JobCluster(ClientSettings settings, Func<long[]?, PagerSta
 
     public IPageChannel OpenChannel() => _silos!.OpenChannel();
 
-    public string DescribeStatistics() =>
-        (_silos is { } silos ? StatisticsOf(silos).Describe(json: false) : SessionStatistics.Describe(paging(null)))
-        + MemoryAdvice.For(paging(null));
+    public string DescribeStatistics() => AddCounters(new(json: false));
+
+    public string DescribeAsJson(JobSummary summary, bool hasEnded)
+    {
+        var text = new StatisticsText(json: true);
+        text.Begin("job");
+        text.Add("state", hasEnded ? "ended" : "running");
+        text.Add("peak_bytes", summary.PeakBytes);
+        text.Add("peak_remote_bytes", summary.PeakRemoteBytes);
+        text.Add("peak_unpageable_bytes", summary.PeakUnpageableBytes);
+        text.Add("elapsed_seconds", summary.ElapsedNs / 1e9);
+        text.Add("waited_seconds", summary.WaitedNs / 1e9);
+        text.Add("half_wait_limit_bytes", summary.HalvingLimitBytes ?? summary.FittingLimitBytes);
+        text.Add("no_paging_limit_bytes", summary.FittingLimitBytes);
+        text.End();
+        return AddCounters(text);
+    }
 
     public string Describe(PageTrouble trouble) =>
         $"page {trouble.Page} of {trouble.Segment.Segment} ({_silos!.Describe(trouble.Segment, trouble.Page)})";
@@ -48,6 +62,15 @@ internal sealed class JobCluster(ClientSettings settings, Func<long[]?, PagerSta
     {
         _silos?.StopTelemetry();
         _silos?.Dispose();
+    }
+
+    private string AddCounters(StatisticsText text)
+    {
+        if (_silos is { } silos)
+            StatisticsOf(silos).Describe(text, allTransports: text.IsJson);
+        else
+            SessionStatistics.DescribePager(text, paging(null));
+        return text.ToString();
     }
 
     private SessionStatistics StatisticsOf(SiloConnection silos) => new(silos, () => paging(null), null, null);

@@ -45,6 +45,8 @@ internal static class JobRuntime
             MaxStall = ReadMaxStall(),
             SharesCpu = settings.ShareCpu ?? !ProcessRights.IsFiltered(),
             RequiresCapacity = IsOn("RUM_RUN_REQUIRE"),
+            PrintsStatistics = IsOn("RUM_RUN_STATS"),
+            ReportFile = ClientOverrides.Read("RUM_RUN_REPORT") is { Length: > 0 } file ? Path.GetFullPath(file) : null,
             Workers = new(settings.Workers, Environment.ProcessorCount),
             Copies = settings.Copies,
             FaultTimeout = settings.FaultTimeout,

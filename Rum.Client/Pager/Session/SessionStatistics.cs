@@ -24,27 +24,26 @@ internal sealed class SessionStatistics(
     public string Describe(bool json)
     {
         var text = new StatisticsText(json);
+        Describe(text, allTransports: true);
+        return text.ToString();
+    }
+
+    /// <summary>Adds them to a text, with or without the counters of transports that were not used.</summary>
+    public void Describe(StatisticsText text, bool allTransports)
+    {
         text.Begin("session");
         text.Add("id", (long)silos.Session.Session.Value);
         text.Add("silos", silos.Session.View.Members.Count);
         text.Add("transport", silos.Transports.Names);
-        text.Add("dpdk_paths_failed", silos.Transports.FailedPaths);
+        if (allTransports || silos.Transports.FailedPaths > 0)
+            text.Add("dpdk_paths_failed", silos.Transports.FailedPaths);
         text.End();
         DescribePager(text, paging());
         if (remoteHeap is not null)
             DescribeHeap(text, remoteHeap.Statistics);
-        DescribeClient(text, "network", [.. silos.Clients.All]);
+        DescribeClient(text, "network", [.. silos.Clients.All], allTransports);
         if (files?.Client is { } ofFiles)
-            DescribeClient(text, "files", [ofFiles]);
-        return text.ToString();
-    }
-
-    /// <summary>The lines of a pager that has no session.</summary>
-    public static string Describe(PagerStatistics pager)
-    {
-        var text = new StatisticsText(json: false);
-        DescribePager(text, pager);
-        return text.ToString();
+            DescribeClient(text, "files", [ofFiles], allTransports);
     }
 
     /// <summary>The counters for the .NET API.</summary>
@@ -132,7 +131,8 @@ internal sealed class SessionStatistics(
         ];
     }
 
-    private static void DescribePager(StatisticsText text, PagerStatistics pager)
+    /// <summary>Adds the counters of a pager, which may have no session.</summary>
+    public static void DescribePager(StatisticsText text, PagerStatistics pager)
     {
         text.Begin("pager");
         text.Add("engines", pager.Engines);
@@ -175,7 +175,7 @@ internal sealed class SessionStatistics(
         text.End();
     }
 
-    private static void DescribeClient(StatisticsText text, string group, PageClient[] clients)
+    private static void DescribeClient(StatisticsText text, string group, PageClient[] clients, bool allTransports)
     {
         text.Begin(group);
         Add("pages_read", static client => client.PagesRead);
@@ -195,6 +195,8 @@ internal sealed class SessionStatistics(
         foreach (string driver in DriverNames)
         {
             (long sent, long received) = BytesOver(clients, driver);
+            if (!allTransports && sent + received == 0)
+                continue;
             text.Add(driver + "_bytes_sent", sent);
             text.Add(driver + "_bytes_received", received);
         }

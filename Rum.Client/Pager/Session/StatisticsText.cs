@@ -11,6 +11,8 @@ internal sealed class StatisticsText(bool json)
     private readonly StringBuilder _text = new(json ? "{" : "");
     private bool _first = true;
 
+    public bool IsJson => json;
+
     /// <summary>Begins a group.</summary>
     public void Begin(string name)
     {

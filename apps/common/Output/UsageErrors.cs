@@ -16,10 +16,7 @@ internal static partial class UsageErrors
         if (unknown is not null)
         {
             // What stands behind it, as the value of a mistyped option, and what is missing for it, would only hide it.
-            string meant = ClosestName.Of(unknown, Known(command, unknown)) is { } name
-                ? $"; did you mean {name}?"
-                : "";
-            yield return $"unknown command or option '{unknown}'{meant}";
+            yield return Unknown(command, unknown);
             yield break;
         }
         foreach (ParseError error in parsed.Errors)
@@ -29,6 +26,11 @@ internal static partial class UsageErrors
             yield return option?.Description is { } what ? $"{message} Expected: {what}" : message;
         }
     }
+
+    /// <summary>The line for a word that a command does not know.</summary>
+    public static string Unknown(Command command, string word) =>
+        $"unknown command or option '{word}'"
+        + (ClosestName.Of(word, Known(command, word)) is { } name ? $"; did you mean {name}?" : "");
 
     private static IEnumerable<string> Known(Command command, string unknown) =>
         unknown.StartsWith('-')

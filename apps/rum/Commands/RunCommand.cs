@@ -56,7 +56,15 @@ internal static class RunCommand
             HelpName = "n",
         };
         var cluster = new ClusterOptions();
-        var stats = new Option<bool>("--stats") { Description = "Print statistics to stderr on exit" };
+        var stats = new Option<bool>("--stats")
+        {
+            Description = "Print the job's counters, its peak memory and the limits to ask for, when it ends",
+        };
+        var report = new Option<string?>("--report")
+        {
+            Description = "Write the same to this file as JSON",
+            HelpName = "file",
+        };
         var require = new Option<bool>("--require")
         {
             Description = "Fail if remote memory is unavailable, instead of falling back to local memory",
@@ -91,11 +99,17 @@ internal static class RunCommand
             copies,
             cluster.Machines,
             stats,
+            report,
             require,
             alone,
             ownHeaps,
             program,
         };
+        program.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: ['-', ..] option }, ..])
+                result.AddError(UsageErrors.Unknown(command, option));
+        });
         command.SetAction(
             async (parsed, cancellation) =>
             {
@@ -127,6 +141,7 @@ internal static class RunCommand
                     ["RUM_MACHINES"] = FullPath(parsed.GetValue(cluster.Machines), "RUM_MACHINES"),
                     ["RUM_KEY_FILE"] = FullPath(null, "RUM_KEY_FILE"),
                     ["RUM_RUN_STATS"] = Switch(parsed, stats),
+                    ["RUM_RUN_REPORT"] = CreateReport(parsed.GetValue(report)),
                     ["RUM_RUN_REQUIRE"] = Switch(parsed, require),
                     ["RUM_RUN_WAIT"] = Environment.GetEnvironmentVariable("RUM_RUN_WAIT") ?? "on",
                     ["RUM_RUN_CHILDREN"] = parsed.GetValue(alone) ? "off" : null,
@@ -187,6 +202,25 @@ internal static class RunCommand
     // The program may change its directory before the pager starts.
     private static string? FullPath(string? given, string variable) =>
         (given ?? Environment.GetEnvironmentVariable(variable)) is { Length: > 0 } file ? Path.GetFullPath(file) : null;
+
+    // Now, so that the job does not run for hours before its report fails, and no earlier job's report remains.
+    private static string? CreateReport(string? path)
+    {
+        if (path is null)
+            return null;
+        try
+        {
+            using FileStream file = File.Create(path);
+            // The pager has other descriptors, so /dev/stdout would name another file there.
+            return file.CanSeek
+                ? File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? file.Name
+                : throw new IOException($"'{path}' is not a regular file");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new CommandFailedException(ExitCode.Usage, $"--report: {failure.Message}");
+        }
+    }
 
     private static string? Switch(ParseResult parsed, Option<bool> option) => parsed.GetValue(option) ? "on" : null;
 

@@ -201,21 +201,6 @@ public sealed partial class JobTests(ProgramsWithOwnSilo programs) : IClassFixtu
         Passes("adopts_orphans_and_finds_no_child", [("RUM_CACHE", "8M"), ("RUM_RUN_REQUIRE", "off")]);
 
     [Fact]
-    public async Task Statistics_are_printed_once_for_a_job()
-    {
-        string[] words = ["--stats", "--cache", "8M", "--", "sh", "-c", "seq 300000 | sort -S 50M | wc -l; true"];
-        (_, string output, string errors) = await RumProcess.RunAsync([
-            "run",
-            "--machines",
-            programs.Machines,
-            .. words,
-        ]);
-        Assert.Equal(("300000", 1), (output, errors.Split("evictions").Length - 1));
-        Assert.Matches(@"\nThe job waited .* page faults.*\nIt would have had about .* twice as much\.", errors);
-        Assert.True(Figure(errors, "evictions") > 0, errors);
-    }
-
-    [Fact]
     public void A_kill_for_lack_of_memory_is_explained()
     {
         using var group = new LimitedGroup(LimitBytes);

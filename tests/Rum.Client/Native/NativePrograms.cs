@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Rum.Native.Tests;
 
 [assembly: AssemblyFixture(typeof(NativePrograms))]
@@ -200,7 +201,11 @@ public class NativePrograms : IAsyncLifetime
                     + $"{output.Result}{errors.Result}"
             );
         }
-        return (process.ExitCode, output.Result + errors.Result);
+        // Whether a job gets this message depends on the machine's speed.
+        return (
+            process.ExitCode,
+            output.Result + Regex.Replace(errors.Result, "rum: the job waited for pages .*\n", "")
+        );
     }
 
     private static Process Start((string Name, string Value)[]? environment, string file, params string[] arguments)

@@ -37,6 +37,19 @@ internal sealed unsafe partial class ControlArea : IDisposable
     /// <summary>With <see cref="RequestKind.Grow"/>: the bytes that are mapped, and then those that may be.</summary>
     internal ref long GrowthBytes => ref _header->Bytes;
 
+    /// <summary>With <see cref="RequestKind.Cold"/>: the pages.</summary>
+    internal (long First, long End) Range
+    {
+        get
+        {
+            long first = _header->Start >>> Layout.PageShift;
+            return (first, first + (_header->Bytes >>> Layout.PageShift));
+        }
+    }
+
+    /// <summary>Whether the job's first process is in exec, or has succeeded there.</summary>
+    internal bool IsExecuting => _header->Executes != 0;
+
     /// <summary>When a child joins: the text of its smaps, if it has copied that here.</summary>
     internal ReadOnlySpan<byte> Smaps => new(ImageOf(0), (int)Math.Clamp(_header->Bytes, 0, Bytes - Layout.PageSize));
 

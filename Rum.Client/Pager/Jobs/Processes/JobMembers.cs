@@ -29,6 +29,7 @@ internal sealed unsafe class JobMembers
     private readonly RoomClaims _claims;
     private readonly MappingAdopter _adopter;
     private readonly JobReports _reports;
+    private readonly SummaryReports _summary;
     private bool _watched;
     private bool _looks;
 
@@ -39,10 +40,11 @@ internal sealed unsafe class JobMembers
         JobBudget budget,
         RoomWait roomWait,
         MappingAdopter adopter,
-        JobReports reports
+        JobReports reports,
+        SummaryReports summary
     )
     {
-        (_listener, _processes, _engine, _budget) = (listener, processes, engine, budget);
+        (_listener, _processes, _engine, _budget, _summary) = (listener, processes, engine, budget, summary);
         (_roomWait, _claims, _adopter, _reports) = (roomWait, new(engine, budget, roomWait), adopter, reports);
         if (Descriptor < 0)
             throw new CallException(RumError.BadConfiguration, "the limit on open files is too low (ulimit -n)");
@@ -160,10 +162,14 @@ internal sealed unsafe class JobMembers
             (process.Space.IsForking, process.UnprotectedFrom) = (false, 0);
         else if (request == RequestKind.Remapped)
             process.SettleMoves();
-        else if (request == RequestKind.Statistics)
+        else if (request == RequestKind.Cold)
+            process.Cold.Add(control.Range);
+        else if (request is RequestKind.Peak or RequestKind.Statistics)
         {
-            _budget.Measure(nowNs);
-            _reports.WriteStatistics(process);
+            _budget.MeasureAll(nowNs);
+            _budget.Peaks.AddProcess(process.Status.PeakAnonymousPages);
+            if (request == RequestKind.Statistics)
+                _summary.End(process);
         }
         if (process.UnprotectedFrom is not null && process.TryDrain())
             _adopter.ProtectShared(process);
@@ -176,7 +182,9 @@ internal sealed unsafe class JobMembers
         }
         if (process.NeedsSearch && !process.Space.IsForking && process.TryDrain())
             _adopter.Search(process);
-        if (request is RequestKind.Grow or RequestKind.Forked or RequestKind.Statistics or RequestKind.Remapped)
+        while (process.IsWatched && process.Cold.TryTake(out (long First, long End) cold))
+            _engine.Core.Policy.Unwanted(process.Table, cold.First, cold.End);
+        if (request is not (RequestKind.None or RequestKind.Watch or RequestKind.Stop))
             control.Answer();
         return !_looks && !process.NeedsSearch;
     }
@@ -282,6 +290,7 @@ internal sealed unsafe class JobMembers
         (count, link.Process, link.Parent, link.Inheritance) = (0, process, null, null);
         _processes.Add(process);
         _reports.Add(process);
+        _summary.Add(process);
         _budget.Inherited(process.Table.Local);
         Listen(process.Faults.Descriptor, (uint)link.Socket.Descriptor | FaultsBit);
         if (inherited is { IsWatched: true })
@@ -305,6 +314,7 @@ internal sealed unsafe class JobMembers
         if (link.Process is { } process)
         {
             AwaitTasks(process);
+            _summary.Remove(process);
             _reports.Remove(process);
             _processes.Remove(process);
             _engine.Remove(process.Space);

@@ -107,6 +107,8 @@ internal sealed unsafe class JobProcess : IProcessMemory, IDisposable
     /// <summary>After a fork: the page from which its memory is still to be write-protected.</summary>
     internal long? UnprotectedFrom { get; set; }
 
+    internal ColdRanges Cold { get; } = new();
+
     internal ProcessMessages Messages { get; }
 
     internal ChangeQueue Changes { get; }

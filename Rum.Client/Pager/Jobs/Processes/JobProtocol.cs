@@ -21,6 +21,7 @@ internal enum JoinFlags : ulong
     MarkedOnly = 1,
     KeepStderr = 2,
     NoPageMap = 4,
+    First = 8,
 }
 
 internal enum JoinFile
@@ -42,6 +43,9 @@ internal enum RequestKind : uint
     Forked,
     Statistics,
     Remapped,
+    Stop,
+    Peak,
+    Cold,
 }
 
 internal enum BatchState : uint
@@ -68,7 +72,7 @@ internal enum IoKinds : uint
 [StructLayout(LayoutKind.Sequential)]
 internal struct JobMessage
 {
-    internal const uint CurrentVersion = 8;
+    internal const uint CurrentVersion = 9;
 
     internal uint Version;
     internal MessageKind Kind;
@@ -108,4 +112,5 @@ internal unsafe struct ControlHeader
     internal volatile uint ChecksMoves;
     internal uint Marks;
     internal fixed byte Unmarked[BatchPagesMax];
+    internal volatile uint Executes;
 }

@@ -1,5 +1,7 @@
+using Rum.Core;
 using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
+using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
 
@@ -19,6 +21,23 @@ internal sealed class ProcessStatus(string id) : IDisposable
     internal bool HasThreads =>
         ProcFile.NumberAfter(ProcFile.Read(Descriptor, stackalloc byte[8192]), "\nThreads:\t"u8) > 2;
 
+    /// <summary>Its resident shared memory, and the pages that its page tables have entries for.</summary>
+    internal (long SharedPages, long CoveredPages) ReadSizes()
+    {
+        ReadOnlySpan<byte> text = ReadSpaced(stackalloc byte[8192]);
+        return (PagesAfter(text, "\nRssShmem:"u8), PagesAfter(text, "\nVmPTE:"u8) * PageTable.LeafPages);
+    }
+
+    /// <summary>The most anonymous pages that were resident, if its other pages were as many then as now.</summary>
+    internal long PeakAnonymousPages
+    {
+        get
+        {
+            ReadOnlySpan<byte> text = ReadSpaced(stackalloc byte[8192]);
+            return PagesAfter(text, "\nVmHWM:"u8) - PagesAfter(text, "\nVmRSS:"u8) + PagesAfter(text, "\nRssAnon:"u8);
+        }
+    }
+
     /// <summary>A hash of the names of its cgroups.</summary>
     internal int ReadGroups()
     {
@@ -31,5 +50,15 @@ internal sealed class ProcessStatus(string id) : IDisposable
     {
         PagerNative.Close(Descriptor);
         PagerNative.Close(_groups);
+    }
+
+    private static long PagesAfter(ReadOnlySpan<byte> text, ReadOnlySpan<byte> label) =>
+        ProcFile.NumberAfter(text, label) << 10 >> Layout.PageShift;
+
+    private Span<byte> ReadSpaced(Span<byte> buffer)
+    {
+        Span<byte> text = ProcFile.Read(Descriptor, buffer);
+        text.Replace((byte)'\t', (byte)' ');
+        return text;
     }
 }

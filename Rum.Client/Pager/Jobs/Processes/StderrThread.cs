@@ -6,8 +6,9 @@ using Rum.Pager.Linux;
 namespace Rum.Pager.Jobs;
 
 /// <summary>
-/// Writes to and closes the job's stderr files. The pager's own thread must not: a process that faults inside read or
-/// write holds the lock of its pipe, terminal or file until the pager has resolved the fault. Any thread.
+/// Writes to and closes the job's stderr files, and writes its report. The pager's own thread must not: a process that
+/// faults inside read or write holds the lock of its pipe, terminal or file until the pager has resolved the fault. Any
+/// thread.
 /// </summary>
 internal sealed unsafe class StderrThread : IDisposable
 {
@@ -28,6 +29,30 @@ internal sealed unsafe class StderrThread : IDisposable
     {
         if (_work.Count < LinesMax)
             Await(() => Write(file, Encoding.UTF8.GetBytes(line + "\n")));
+    }
+
+    /// <summary>Replaces a file's text. Without waiting, it is skipped while other work is queued.</summary>
+    /// <returns>Why it failed, if it waited for that.</returns>
+    internal string? WriteFile(string path, string text, bool waits)
+    {
+        string? failure = null;
+        if (waits)
+            Await(Replace);
+        else if (_work.Count == 0)
+            _work.Add(new(Replace));
+        return waits ? failure : null;
+
+        void Replace()
+        {
+            try
+            {
+                File.WriteAllText(path, text + "\n");
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                failure = e.Message;
+            }
+        }
     }
 
     internal void Close(int file) => _work.Add(new(() => PagerNative.Close(file)));

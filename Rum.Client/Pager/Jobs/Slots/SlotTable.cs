@@ -29,6 +29,18 @@ internal sealed unsafe class SlotTable : Backing, IDisposable
     /// <summary>Those of them that can be taken.</summary>
     internal override int Free => _free;
 
+    /// <summary>The slots of all segments that hold a page.</summary>
+    internal long Used
+    {
+        get
+        {
+            long used = 0;
+            foreach (SlotSegment segment in Segments)
+                used += segment.Used;
+            return used;
+        }
+    }
+
     /// <summary>Whether no more capacity is available. Local pages then give up their slots.</summary>
     internal bool IsScarce { get; set; }
 

@@ -300,17 +300,16 @@ internal sealed unsafe class FaultHandler(
                 continue;
             }
 
-            if (first + filled <= page)
+            bool hasPage = first + filled > page;
+            if (!hasPage)
                 space.Memory.Wake(page);
-            else
-            {
-                policy.Arrived(default, space.Table.BlockOf(page), hasFaulted: true);
-                _readAhead.Filled(space, page, first, first + filled, most);
-                if (most == PageBlock.Pages && !space.IsForking)
-                    FillRest(space, page);
-            }
-
-            counts.Resolved(fault.SinceNs, space.Segment is { } segment ? (segment, page) : null);
+            long waitedNs = counts.Resolved(fault.SinceNs, space.Segment is { } segment ? (segment, page) : null);
+            if (!hasPage)
+                return true;
+            policy.Arrived(default, space.Table.BlockOf(page), waitedNs);
+            _readAhead.Filled(space, page, first, first + filled, most);
+            if (most == PageBlock.Pages && !space.IsForking)
+                FillRest(space, page);
             return true;
         }
     }

@@ -77,9 +77,10 @@ internal sealed unsafe partial class PageReader
         for (int i = first; i < first + count; i++)
         {
             int slot = fetch.At[i].Slot;
+            long? waitedNs = null;
             if ((fetch.Wanted >> i & 1) != 0)
-                counts.Resolved(fetch.SinceNs, slot == PageEntry.NoSlot ? null : backing.Locate(slot));
-            policy.Arrived(table[fetch.First + i], table.BlockOf(fetch.First + i), (fetch.Wanted >> i & 1) != 0);
+                waitedNs = counts.Resolved(fetch.SinceNs, slot == PageEntry.NoSlot ? null : backing.Locate(slot));
+            policy.Arrived(table[fetch.First + i], table.BlockOf(fetch.First + i), waitedNs);
             End(ref fetch, i);
             slot = backing.Keeps(slot, (fetch.Zeros >> i & 1) != 0) ? slot : PageEntry.NoSlot;
             table[fetch.First + i] = table[fetch.First + i].At(PagePlace.Resident).WithSlot(slot);

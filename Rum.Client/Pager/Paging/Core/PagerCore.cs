@@ -14,7 +14,6 @@ internal sealed unsafe class PagerCore : IDisposable
     private readonly BlockQueues _queues = new();
     private readonly CacheRoom _room;
     private readonly Backing _backing;
-    private readonly EvictionPolicy _policy;
     private readonly FetchLimits _limits;
     private readonly ScanTable _scans;
     private readonly ProbeImages _probes;
@@ -22,15 +21,15 @@ internal sealed unsafe class PagerCore : IDisposable
     internal PagerCore(CacheRoom room, Backing backing, CoreOptions options)
     {
         (_room, _backing) = (room, backing);
-        _policy = new(_queues, room);
+        Policy = new(_queues, room);
         _limits = new(room);
-        _scans = new(_policy, room, _limits);
+        _scans = new(Policy, room, _limits);
         _probes = new(options.Probes, options.Hash, room);
-        Counts = new(options.ClockNs, _policy.Distances);
+        Counts = new(options.ClockNs, Policy.Distances);
         Writer = new(backing, room, options);
-        Reader = new(_policy, backing, room, _limits, Writer, _probes, Counts, options.GoneTimeoutNs);
-        Evictor = options.NewEvictor(new(_policy, room, backing, Writer, _probes, Counts, options));
-        Faults = new(room, _policy, _scans, _limits, Reader, Evictor, Counts, options);
+        Reader = new(Policy, backing, room, _limits, Writer, _probes, Counts, options.GoneTimeoutNs);
+        Evictor = options.NewEvictor(new(Policy, room, backing, Writer, _probes, Counts, options));
+        Faults = new(room, Policy, _scans, _limits, Reader, Evictor, Counts, options);
     }
 
     /// <summary>A request of the owner has ended: a trim, a clone or a take-over.</summary>
@@ -46,6 +45,8 @@ internal sealed unsafe class PagerCore : IDisposable
         set => Reader.Channel = value;
     }
 
+    internal EvictionPolicy Policy { get; }
+
     internal PagerCounts Counts { get; }
 
     internal PageWriter Writer { get; }
@@ -60,10 +61,10 @@ internal sealed unsafe class PagerCore : IDisposable
     internal int Loans { get; private set; }
 
     /// <summary>Pages that have become local, and those of them that faulted soon after their eviction.</summary>
-    internal (long All, long Soon) Arrivals => (_queues.Now, _policy.Regret.SoonFaults);
+    internal (long All, long Soon) Arrivals => (_queues.Now, Policy.Regret.SoonFaults);
 
     /// <inheritdoc cref="EvictionRegret.IsTight"/>
-    internal bool IsTight => _policy.Regret.IsTight;
+    internal bool IsTight => Policy.Regret.IsTight;
 
     /// <summary>Faults and pins that have no page yet. Any thread.</summary>
     internal int Waiting => Faults.Waiting + Reader.Waiting;

@@ -76,6 +76,9 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
 
     internal long CachePages => room.Size;
 
+    /// <summary>Pages of zeros that have left. Their tables keep no trace of them.</summary>
+    internal long BlankEvictions { get; private set; }
+
     internal RefaultDistances Distances { get; } = new(room);
 
     /// <summary>The block whose turn it is; null if no page is resident.</summary>
@@ -84,6 +87,8 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
         PageBlock* recent = queues.OldestRecent,
             oldest = queues.OldestMain;
         turn = Turn.Evict;
+        if (queues.OldestUnwanted != null)
+            return queues.OldestUnwanted;
         if (recent == null || oldest == null)
         {
             turn = oldest == null ? Turn.Probe : Turn.Evict;
@@ -178,6 +183,18 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     /// <summary>The program has announced its use of remote pages, so the last must not displace the first.</summary>
     internal void Announced(PageTable table, PageSet pages) => Keep(table, pages, PageEntry.LivesMax);
 
+    /// <summary>The program will not need a range soon, so its resident pages leave before all others.</summary>
+    internal void Unwanted(PageTable table, long first, long end)
+    {
+        for (long page = table.NextLocal(first, end); page < end; page = table.NextLocal(page + 1, end))
+        {
+            if (table[page].Place != PagePlace.Resident)
+                continue;
+            table[page] = table[page].WithLives(0);
+            queues.MoveToUnwanted(table.BlockOf(page));
+        }
+    }
+
     /// <summary>New pages were filled outside any scan.</summary>
     internal void Filled(PageTable table, PageSet pages) => Keep(table, pages, FilledLives);
 
@@ -212,19 +229,20 @@ internal sealed unsafe class EvictionPolicy(BlockQueues queues, CacheRoom room)
     internal void Evicted(PageEntry entry, PageBlock* block, bool isBlank)
     {
         if (isBlank)
-            block->ZerosTick = (ushort)entry.Tick;
+            (block->ZerosTick, BlankEvictions) = ((ushort)entry.Tick, BlankEvictions + 1);
         else
             Distances.Left(AgeOf(entry.Tick));
     }
 
     /// <summary>A page with this entry has been fetched or filled.</summary>
-    internal void Arrived(PageEntry entry, PageBlock* block, bool hasFaulted)
+    /// <param name="waitedNs">The time of its fault; null if it had none.</param>
+    internal void Arrived(PageEntry entry, PageBlock* block, long? waitedNs)
     {
         int tick = entry.Slot == PageEntry.NoSlot ? block->ZerosTick : entry.Tick;
         if (entry.Tick != 0)
             Distances.Returned(AgeOf(entry.Tick));
-        if (hasFaulted && tick != 0)
-            Distances.Faulted(AgeOf(tick), byScan: block->Period > 0);
+        if (waitedNs is { } ns && tick != 0)
+            Distances.Faulted(AgeOf(tick), byScan: block->Period > 0, ns);
     }
 
     private int AgeOf(int tick) => (_tick - tick) & PageEntry.TickMask;

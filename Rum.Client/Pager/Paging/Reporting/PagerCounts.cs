@@ -29,8 +29,8 @@ internal sealed class PagerCounts(Func<long> clockNs, RefaultDistances distances
     /// <summary>Where some faults are noted; null: nowhere.</summary>
     internal FaultSamples? Samples { get; set; }
 
-    /// <summary>A fault has its page, which is stored in this place if it has one.</summary>
-    internal void Resolved(long sinceNs, (SegmentHandle Segment, long Page)? place)
+    /// <summary>A fault has its page, which is stored in this place if it has one. Returns its time.</summary>
+    internal long Resolved(long sinceNs, (SegmentHandle Segment, long Page)? place)
     {
         long nowNs = clockNs();
         Faults++;
@@ -38,6 +38,7 @@ internal sealed class PagerCounts(Func<long> clockNs, RefaultDistances distances
         _faultTimes.Add(nowNs - sinceNs);
         if (place is var (segment, page))
             Samples?.Add(segment, page, sinceNs, nowNs);
+        return nowNs - sinceNs;
     }
 
     /// <summary>Any thread; the values are then those of slightly different moments.</summary>
@@ -47,7 +48,6 @@ internal sealed class PagerCounts(Func<long> clockNs, RefaultDistances distances
         {
             FaultsWithTwice = Math.Max(Faults - (long)distances.SparedByTwice, 0),
             FaultsWithHalfMore = Math.Max(Faults - (long)distances.SparedByHalfMore, 0),
-            RefaultCacheBytes = distances.CachePages << Layout.PageShift,
             Faults = Faults,
             WaitedNs = WaitedNs,
             ZeroFills = ZeroFills,

@@ -58,6 +58,11 @@ public sealed class CommandLineTests
         "rum silo run --dev --meory 1G",
         "rum: unknown command or option '--meory'; did you mean --memory?\nSee: rum silo run --help"
     )]
+    [InlineData(
+        "rum run --stat -- true",
+        "rum: unknown command or option '--stat'; did you mean --stats?\nSee: rum run --help"
+    )]
+    [InlineData("rum run --report /nonexistent/report.json -- true", "--report: ")]
     [InlineData("rum segment show", "Required argument")]
     [InlineData("rum silo run", "machines: missing; use --machines machines.csv, or --dev")]
     [InlineData(

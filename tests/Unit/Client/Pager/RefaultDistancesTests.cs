@@ -1,6 +1,4 @@
-using Rum.Pager;
 using Rum.Pager.Paging;
-using Rum.Pager.Session;
 
 namespace Rum.Unit.Tests.Pager;
 
@@ -27,7 +25,7 @@ public sealed unsafe class RefaultDistancesTests
             if (step >= 0)
             {
                 distances.Returned(tick - leftAt[page]);
-                distances.Faulted(tick - leftAt[page], byScan: loops);
+                distances.Faulted(tick - leftAt[page], byScan: loops, waitedNs: 10);
             }
             leftAt[page] = tick;
             distances.Left(0);
@@ -38,6 +36,10 @@ public sealed unsafe class RefaultDistancesTests
         }
         Assert.InRange(distances.SparedByHalfMore / faults / Math.Min(0.5 / (caches - 1), 1), 0.7, 1.1);
         Assert.InRange(distances.SparedByTwice / faults / Math.Min(1 / (caches - 1), 1), 0.7, 1.1);
+        // The distances reach eight caches.
+        if (caches < 8)
+            Assert.InRange((double)distances.ExtraPagesToSpare(10.0 * faults / 2)! / leftAt.Length, 0.4, 0.7);
+        Assert.Null(distances.ExtraPagesToSpare(10.0 * faults + 1));
     }
 
     [Fact]
@@ -46,30 +48,13 @@ public sealed unsafe class RefaultDistancesTests
         var room = new FixedRoom();
         var distances = new RefaultDistances(room);
         for (int fault = 1; fault < CachePages; fault++)
-            distances.Faulted(0, byScan: false);
+            distances.Faulted(0, byScan: false, waitedNs: 10);
 
         room.Resize(2 * CachePages);
-        distances.Faulted(0, byScan: false);
+        distances.Faulted(0, byScan: false, waitedNs: 10);
 
         Assert.Equal(CachePages + 1, distances.CachePages);
     }
-
-    [Fact]
-    public void The_advice_rounds_the_estimates_and_names_the_memory() =>
-        Assert.Equal(
-            "The job waited 2.5 s for 41,914 page faults, with a local cache of 190 MiB.\nIt would have had about "
-                + "29,000 with 1.5 times that memory (95 MiB more), and about 87 with twice as much.\n",
-            MemoryAdvice.For(
-                new PagerStatistics
-                {
-                    Faults = 41_914,
-                    FaultsWithHalfMore = 29_345,
-                    FaultsWithTwice = 87,
-                    RefaultCacheBytes = 190 << 20,
-                    WaitedNs = 2_500_000_000,
-                }
-            )
-        );
 
     private sealed class FixedRoom : CacheRoom
     {

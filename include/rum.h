@@ -38,13 +38,13 @@
  * SIGBUS is to be installed before rum_init. docs/reference/page-faults.md has it all.
  *
  * The kernel may use memory after a system call has returned. An evicted physical page is never reused, so zero-copy
- * sends, vmsplice and direct writes need no pin if the buffer stays unchanged until they complete. The library cannot
- * detect the following uses, so data is lost unless rum_pin covers them from start to end:
- *  - O_DIRECT reads from network and FUSE file systems, every read from a FUSE mount with direct_io or from 9p
- *    without a cache, and drivers that write to pages without pinning them;
- *  - where pages are copied, every O_DIRECT read and every buffer that is registered with io_uring or RDMA. Pages are
- *    copied with RUM_PAGER=copy and on kernels that cannot move them safely (rum_init then says so on stderr), and
- *    wherever mprotect has changed their protection.
+ * sends, vmsplice and direct writes need no pin if the buffer stays unchanged until they complete. Eviction cannot tell
+ * which pages the following uses concern, so all writable remote memory stays local during them, with a message:
+ *  - O_DIRECT reads from network and FUSE file systems, and every read from a FUSE mount with direct_io or from 9p
+ *    without a cache;
+ *  - where pages are copied, every O_DIRECT read and every use of io_uring, RDMA or a GPU. Pages are copied with
+ *    RUM_PAGER=copy and on kernels that cannot move them safely (rum_init then says so on stderr).
+ * With RUM_DMA=pinned, paging continues, and data is lost unless rum_pin covers those buffers from start to end.
  * madvise(MADV_HUGEPAGE) has no effect on remote memory. Do not bypass the library's madvise to give that advice (by a
  * direct system call, or after dlopen): many kernels can hang or crash when they move a huge page.
  *

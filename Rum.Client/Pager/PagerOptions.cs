@@ -17,6 +17,12 @@ internal sealed record PagerOptions
     /// <summary>How pages get in and out.</summary>
     public PagerMode Mode { get; init; }
 
+    /// <summary>Whether memory stays local while I/O may be writing to it unseen; otherwise the program pins.</summary>
+    internal bool ChecksIo { get; init; } = true;
+
+    /// <summary>Whether the channel drives a DPDK port, whose device is then not taken for the program's.</summary>
+    internal bool OwnsPort { get; init; }
+
     /// <summary>Who resolves faults.</summary>
     public FaultMode Faults { get; init; }
 

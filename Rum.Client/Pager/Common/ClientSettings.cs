@@ -70,6 +70,9 @@ internal sealed record ClientSettings
     /// <summary>RUM_PAGER: auto, move or copy.</summary>
     public string Pager { get; private init; } = "auto";
 
+    /// <summary>RUM_DMA=pinned: the program pins the buffers of I/O that eviction cannot see.</summary>
+    public bool PinsDma { get; private init; }
+
     /// <summary>RUM_PAGERS: the pager engines; 0: as many as the load asks for.</summary>
     public int Pagers { get; private init; }
 
@@ -132,6 +135,7 @@ internal sealed record ClientSettings
             UdpOffload = OneOf(variable, "RUM_UDP_OFFLOAD", "on", "off") == "on",
             KeyFile = variable(ProcessKeys.Variable) ?? "",
             Pager = OneOf(variable, "RUM_PAGER", "auto", "move", "copy"),
+            PinsDma = OneOf(variable, "RUM_DMA", "checked", "pinned") == "pinned",
             Pagers = PagersOf(variable("RUM_PAGERS")),
             Workers = WorkersOf(variable("RUM_WORKERS")),
             Faults = Enum.Parse<FaultMode>(OneOf(variable, "RUM_FAULT", "handler", "inline"), ignoreCase: true),

@@ -17,6 +17,7 @@ internal static class Variables
         "RUM_UDP_PAYLOAD",
         "RUM_UDP_OFFLOAD",
         "RUM_PAGER",
+        "RUM_DMA",
         "RUM_PAGERS",
         "RUM_WORKERS",
         "RUM_FAULT",

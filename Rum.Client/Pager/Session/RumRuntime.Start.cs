@@ -43,6 +43,8 @@ internal sealed partial class RumRuntime
                 CacheBytes = settings.CacheBytes,
                 FollowsFreeMemory = settings.CacheIsAuto,
                 Mode = Enum.Parse<PagerMode>(settings.Pager, ignoreCase: true),
+                ChecksIo = !settings.PinsDma,
+                OwnsPort = settings.OwnsPort,
                 Faults = settings.Faults,
                 FaultTimeout = settings.FaultTimeout,
                 // Filters such as systemd's ~@resources end a process that changes its scheduling.
@@ -112,8 +114,12 @@ internal sealed partial class RumRuntime
         if (!moves)
         {
             yield return "rum: pages are copied, not moved (RUM_PAGER=copy, or a kernel that cannot move them "
-                + "safely; see 'rum doctor'): slower, and direct I/O (O_DIRECT, io_uring, RDMA) on remote memory is "
-                + "only safe while it is pinned (rum_pin, or PinAsync in .NET)";
+                + "safely; see 'rum doctor'): slower, and "
+                + (
+                    settings.PinsDma
+                        ? "direct I/O (O_DIRECT, io_uring, RDMA) on remote memory is only safe while it is pinned"
+                        : "remote memory stays local while the program uses direct I/O (O_DIRECT, io_uring, RDMA)"
+                );
         }
     }
 }

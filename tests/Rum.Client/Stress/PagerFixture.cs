@@ -31,6 +31,8 @@ internal sealed class PagerFixture : IDisposable
         {
             CacheBytes = cacheBytes,
             Mode = mode,
+            // LostUpdateStress has a file open with O_DIRECT in this process. The native tests run with the checks.
+            ChecksIo = false,
             OpenChannel = OpenChannel,
         };
         options = options with { Log = options.Log ?? (text => Log.Enqueue(text)) };

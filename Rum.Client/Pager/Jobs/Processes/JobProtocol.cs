@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Rum.Pager.Linux;
 using Rum.Pager.Paging;
 
 namespace Rum.Pager.Jobs;
@@ -56,16 +57,6 @@ internal enum BatchState : uint
     Protected,
     Unpinned,
     Pinned,
-}
-
-[Flags]
-internal enum IoKinds : uint
-{
-    Unseen = 1,
-    RingSeen = 2,
-    RingRegisters = 4,
-    Searched = 8,
-    Unfollowed = 16,
 }
 
 /// <summary>struct message.</summary>

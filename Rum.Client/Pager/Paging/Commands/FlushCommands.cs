@@ -118,6 +118,8 @@ internal sealed unsafe class FlushCommands(
     {
         Region region = command.At!;
         long end = Math.Min(command.End, region.Pages);
+        if (!evictor.CanEvictNow)
+            return false;
         core.StopScans(region.Space, command.First, end);
         while ((command.Cursor = region.Table.NextActive(command.Cursor, end)) < end)
         {

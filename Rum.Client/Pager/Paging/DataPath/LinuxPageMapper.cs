@@ -91,6 +91,15 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
         Arrived(page, 1);
     }
 
+    public void ProtectRun(nint page, int count)
+    {
+        // Before Linux 6.4, that fails across the border of two areas.
+        if (UffdOf(page).ProtectPages(page, (long)count << Layout.PageShift, true) >= 0)
+            return;
+        for (int i = 0; i < count; i++)
+            Protect(page + ((nint)i << Layout.PageShift), true);
+    }
+
     public void Drop(nint page, long count) => GiveBack(page, count << Layout.PageShift);
 
     public void Wake(nint page) => Wake(page, FaultOutcome.Again);
@@ -174,8 +183,10 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
                     SparseAreas.Unlock(to + offset);
                     SparseAreas.Unlock(from + offset);
                     continue;
+                case Einval when !IsSlot(from):
+                    return MapOutcome.Protected;
                 case Einval:
-                    MapOutcome moved = MoveProtected(to + offset, from + offset);
+                    MapOutcome moved = FillProtected(to + offset, from + offset);
                     if (moved != MapOutcome.Done)
                         return moved;
                     left -= Layout.PageSize;
@@ -209,29 +220,12 @@ internal sealed unsafe partial class LinuxPageMapper : IPageMapper, IDisposable
 
     internal bool IsSlot(nint page) => page >= _slots && page < _slots + (nint)_slotBytes;
 
-    private MapOutcome MoveProtected(nint to, nint from)
+    private MapOutcome FillProtected(nint page, nint slot)
     {
-        bool leaves = !IsSlot(from);
-        // Stores are held off, for the program may permit them again at any moment.
-        if (leaves)
-            Protect(from, true);
-        long copied;
-        do copied = UffdOf(to).CopyPages(to, leaves ? View(from) : (byte*)from, Layout.PageSize);
-        while (copied == -Eagain);
-        if (copied < 0 && leaves)
-            Protect(from, false);
-        if (copied == -Eexist)
-            return MapOutcome.Exists;
-        if (copied == -Enoent && !leaves)
-            return MapOutcome.Replaced;
-        // The right to read it was taken away just now.
-        if (copied == -Efault)
-            return MapOutcome.Busy;
-        Require((int)copied, "UFFDIO_COPY of a protected page");
-        GiveBack(from, Layout.PageSize);
-        if (leaves)
-            Wake(from);
-        return MapOutcome.Done;
+        MapOutcome outcome = CopyIn(page, (byte*)slot, 1, out _);
+        if (outcome == MapOutcome.Done)
+            GiveBack(slot, Layout.PageSize);
+        return outcome;
     }
 
     /// <summary>Whether nothing stands at an address, neither in memory nor swapped out.</summary>

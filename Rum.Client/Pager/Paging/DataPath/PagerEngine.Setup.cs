@@ -30,7 +30,9 @@ internal sealed partial class PagerEngine
         // Each part knows only those made before it; the events at the end are all that leads back.
         _cache = new(mapper, options);
         SegmentBacking backing = _backing = new SegmentBacking(channel, events, Regions, hash, options, writes);
-        RegionEvictor evictor = null!;
+        _overdraft = new(_cache, backing, pages);
+        var guard = new IoGuard(mapper, options.Io);
+        PageRemover remover = null!;
         var coreOptions = new CoreOptions
         {
             Hash = hash,
@@ -38,7 +40,11 @@ internal sealed partial class PagerEngine
             Writes = writes,
             WritesPerSilo = writes / 2,
             Successors = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(4L * pages, 1 << 20)),
-            NewEvictor = parts => evictor = new(parts, options.EvictionBatch),
+            NewEvictor = parts =>
+            {
+                remover = new(mapper, _cache, backing, parts.Writer, hash, guard);
+                return new RegionEvictor(parts, options.EvictionBatch, remover, guard, _overdraft);
+            },
             WindowPages = options.WindowPages,
             Neighbors = options.Neighbours,
             GoneTimeoutNs = options.GoneTimeoutNs,
@@ -46,7 +52,7 @@ internal sealed partial class PagerEngine
         };
         _core = new(_cache, backing, coreOptions) { Channel = channel, Counts = { Samples = options.FaultSamples } };
         Pins = new(Regions, _cache, _core, pages, options.Pins ?? new PinCounts());
-        var remover = new PageRemover(mapper, _cache, backing, _core.Writer, hash);
+        RegionEvictor evictor = _evictor = (RegionEvictor)_core.Evictor;
         _opener = new(mapper, Regions, _cache, Pins, remover, _core);
         _ranges = new(_core, pages);
         _waits = new(_core, _cache, events, options);
@@ -113,7 +119,8 @@ internal sealed partial class PagerEngine
         Pins.TryCopy(remote, local, length, write);
 
     /// <summary>Checks the invariants that can be seen at rest; for tests and the simulator.</summary>
-    public void CheckInvariants() => Invariant.Check(_cache.Room + _cache.Taken + _cache.Local == _cache.Size);
+    public void CheckInvariants() =>
+        Invariant.Check(_cache.Room + _cache.Taken + _cache.Local == _cache.Size + _cache.Overdraft);
 
     /// <summary>
     /// The same when nothing is under way and nothing is mapped: every slot is free, a hole, or lent to the channel.
@@ -146,7 +153,7 @@ internal sealed partial class PagerEngine
     internal PagerStatistics Statistics(long managedBytes, long[]? faultTimes) =>
         _core.Counts.Snapshot(_cache, _core.Waiting, faultTimes) with
         {
-            ResidentBytes = (_cache.Size - _cache.Unbacked) << Layout.PageShift,
+            ResidentBytes = (_cache.Size + _cache.Overdraft - _cache.Unbacked) << Layout.PageShift,
             CacheBytes = (long)_options.CachePages << Layout.PageShift,
             PinnedBytes = (long)Pins.Count << Layout.PageShift,
             ManagedBytesAllocated = managedBytes,

@@ -17,6 +17,8 @@ internal sealed partial class PagerEngine : IDisposable
     private readonly CacheMemory _cache;
     private readonly SegmentBacking _backing;
     private readonly PagerCore _core;
+    private readonly RegionEvictor _evictor;
+    private readonly Overdraft _overdraft;
     private readonly RegionOpener _opener;
     private readonly PrefetchRanges _ranges;
     private readonly LongWaits _waits;
@@ -54,6 +56,7 @@ internal sealed partial class PagerEngine : IDisposable
         IsBusy
         || _core.NeedsRetry
         || _ranges.Count > 0
+        || _overdraft.Pages > 0
         || _channel.Outstanding > 0 && (_channel.NeedsTimers || !_core.IsIdle);
 
     /// <summary>When timers are due, by the mapper's clock. Any thread.</summary>
@@ -70,7 +73,7 @@ internal sealed partial class PagerEngine : IDisposable
             if (_settledNs == 0)
                 return 0;
             long nextNs = Math.Min(
-                _core.Reader.NextNs,
+                Math.Min(_core.Reader.NextNs, _overdraft.NextNs),
                 _channel.Outstanding > 0 ? _channel.NextDeadlineNs : long.MaxValue
             );
             if (_core.Writer.HasUnsent)
@@ -126,6 +129,8 @@ internal sealed partial class PagerEngine : IDisposable
             moved |= _waits.TryUnstick(_core.Writer.Unused > writes, nowNs);
         if (_ranges.Count > 0 || _commands.Any)
             moved |= AdvanceCommands();
+        if (timers && _overdraft.Pages > 0)
+            moved |= _evictor.TryRepay(nowNs);
         bool checks = timers && nowNs >= _alarm.NextNs;
         if (checks)
         {

@@ -19,6 +19,7 @@ internal sealed partial class PagerThread : IDisposable
     private readonly CommandPages _commands;
     private readonly LockTripwire _tripwire;
     private readonly PagerReports _reports;
+    private readonly ProgramIo? _io;
     private readonly PagerEngine _engine;
     private readonly Thread _thread;
     private readonly SemaphoreSlim _resume = new(0);
@@ -42,6 +43,7 @@ internal sealed partial class PagerThread : IDisposable
             _commands = new CommandPages(_commandUffd);
             _tripwire = new LockTripwire(_commandUffd, _mapper);
             _reports = new PagerReports(context, _commands);
+            _io = _options.ChecksIo ? new ProgramIo(context, _reports) : null;
             _engine = new PagerEngine(
                 _mapper,
                 _channel,
@@ -59,6 +61,7 @@ internal sealed partial class PagerThread : IDisposable
                     Defect = _options.Defect,
                     Lanes = lanes,
                     Pins = context.Pins,
+                    Io = _io,
                     Fenced = context.Alarm is { } alarm ? alarm.NoteFenced : null,
                 }
             );
@@ -182,6 +185,7 @@ internal sealed partial class PagerThread : IDisposable
     private void DisposeParts()
     {
         _mapper?.SelfFaultHandler?.Dispose();
+        _io?.Dispose();
         _commands?.Dispose();
         _tripwire?.Dispose();
         _reader?.Dispose();

@@ -93,7 +93,7 @@ internal sealed class EngineShare(
             core.StopScans(region.Space);
         core.Reader.DropHeld();
         return core is { Waiting: 0, Reader.Count: 0, Writer.IsIdle: true }
-            && cache.Free > 0
+            && cache is { Free: > 0, Overdraft: 0 }
             && channel.Outstanding == 0
             && !commands.Any;
     }

@@ -81,6 +81,13 @@ internal unsafe interface IPageMapper
     /// <summary>Holds off the program's stores to a page (or lets them go on).</summary>
     void Protect(nint page, bool on);
 
+    /// <summary>Holds off the stores to adjacent pages of one block.</summary>
+    void ProtectRun(nint page, int count)
+    {
+        for (int i = 0; i < count; i++)
+            Protect(page + ((nint)i << Layout.PageShift), true);
+    }
+
     /// <summary>Drops mapped pages; the next touch faults. Wakes nobody.</summary>
     void Drop(nint page, long count);
 
@@ -125,4 +132,7 @@ internal enum MapOutcome
 
     /// <summary>The program has put a mapping of its own at the address, so no page can be installed there.</summary>
     Replaced,
+
+    /// <summary>The program has changed the page's protection, so it can leave only as a copy.</summary>
+    Protected,
 }

@@ -8,7 +8,7 @@ namespace Rum.Pager.Paging;
 /// eviction moves a physical page from a region into a hole among them.
 /// </summary>
 /// <remarks>
-/// Invariant: Size == unbacked pages + frames that are no holes + local pages.
+/// Invariant: Size + Overdraft == unbacked pages + frames that are no holes + local pages.
 /// A physical page that the program has had is never written again, because a pipe or a socket may still refer to it.
 /// Its frame is retired, and the page goes back to the kernel, which knows when the last reference ends.
 /// </remarks>
@@ -40,6 +40,9 @@ internal sealed unsafe class CacheMemory : CacheRoom
     /// <summary>Pages that the machine has not given yet, or has back.</summary>
     internal int Unbacked { get; private set; }
 
+    /// <inheritdoc cref="Paging.Overdraft"/>
+    internal int Overdraft { get; private set; }
+
     /// <summary>Pages that the kernel may allocate while all free frames stay.</summary>
     internal int Spare => Unbacked + _retired.Count;
 
@@ -49,8 +52,11 @@ internal sealed unsafe class CacheMemory : CacheRoom
     /// <summary>Frames that are in use.</summary>
     internal int Taken => _frames - _holes.Count - _free.Count - _retired.Count;
 
-    /// <summary>One page always stays free, because a page that is copied exists twice for a moment.</summary>
-    internal override long Free => Room - 1;
+    /// <summary>
+    /// One page always stays free, because a page that is copied exists twice for a moment. An overdraft is only for
+    /// local pages, because the frames would not suffice.
+    /// </summary>
+    internal override long Free => Room - 1 - Math.Max(Overdraft - Local, 0);
 
     internal override int Reserve => _reserve;
 
@@ -61,11 +67,15 @@ internal sealed unsafe class CacheMemory : CacheRoom
     /// <summary>Changes the share by pages that hold nothing.</summary>
     internal void Resize(int change)
     {
-        if (change < 0)
-            TakeUnbacked(-change);
-        else
-            Unbacked += change;
+        ChangeRoom(change);
         Size += change;
+    }
+
+    /// <summary>The same beyond the share.</summary>
+    internal void Overdraw(int change)
+    {
+        ChangeRoom(change);
+        Overdraft += change;
     }
 
     /// <summary>Changes the share by local pages, which pass between engines.</summary>
@@ -90,6 +100,7 @@ internal sealed unsafe class CacheMemory : CacheRoom
     /// <summary>Takes a run of up to <paramref name="wanted"/> holes, to move pages to.</summary>
     internal int TakeHoles(int wanted, out int count)
     {
+        ReleaseRetired(0);
         int frame = _holes.Take(wanted, out count);
         for (int i = 0; i < count; i++)
             _evicted[frame + i] = true;
@@ -124,10 +135,18 @@ internal sealed unsafe class CacheMemory : CacheRoom
     /// <summary>The kernel has pages back, or did not allocate them.</summary>
     internal void GiveUnbacked(int count) => Unbacked += count;
 
-    // As late as possible, so that one system call releases many.
+    private void ChangeRoom(int change)
+    {
+        if (change < 0)
+            TakeUnbacked(-change);
+        else
+            Unbacked += change;
+    }
+
+    // As late as possible, so that one system call releases many. Only an overdraft can use up half of the holes.
     private void ReleaseRetired(int wanted)
     {
-        while (Unbacked < wanted && _retired.Count > 0)
+        while ((Unbacked < wanted || _holes.Count < _frames / 2) && _retired.Count > 0)
             Release(_retired, FrameSet.Run);
     }
 

@@ -3,21 +3,25 @@ using Rum.Core;
 namespace Rum.Pager.Paging;
 
 /// <summary>
-/// Takes pages of one block away from this process. A page stays if it is pinned or held, if its last write is still
-/// under way, or if it has changed and its silo takes no more writes.
+/// Takes pages of one block away from this process. A page stays if it is pinned or held, if I/O may be writing to it,
+/// if its last write is still under way, or if it has changed and its silo takes no more writes.
 /// </summary>
 internal sealed unsafe class PageRemover(
     IPageMapper mapper,
     CacheMemory cache,
     SegmentBacking backing,
     PageWriter writer,
-    PageHash hash
+    PageHash hash,
+    IoGuard guard
 )
 {
     private PerPage<(PageOutcome Outcome, int Frame, ulong Hash)> _results;
 
     // How many more changed pages may leave with this batch.
     private int _writes;
+
+    /// <summary>The pages that <see cref="IoGuard"/> has claimed and protected; null if the batch is not its.</summary>
+    internal PageSet? Guarded { get; set; }
 
     /// <summary>What became of a page of the last batch. One that has changed is in a frame.</summary>
     internal (PageOutcome Outcome, int Frame, ulong Hash) this[int index] => _results[index];
@@ -49,13 +53,17 @@ internal sealed unsafe class PageRemover(
                 count == 0 ? 0
                 : region.ReadOnly ? Drop(region, pages[i], count, i)
                 : region.Copies ? CopyOut(region, pages[i], i)
-                : MoveOut(region, pages[i], count, i);
-            region.Shared.MarkPresent(pages[i] + gone, count - gone);
+                : guard.MayMove() ? MoveOut(region, pages[i], count, i)
+                : 0;
+            if (Guarded is null)
+                region.Shared.MarkPresent(pages[i] + gone, count - gone);
         }
     }
 
     private bool TryClaim(Region region, long page) =>
-        !backing.IsWriting(region[page]) && (_writes > 0 || IsUnchanged(region, page)) && region.Shared.TryClaim(page);
+        !backing.IsWriting(region[page])
+        && (_writes > 0 || IsUnchanged(region, page))
+        && (Guarded is { } claimed ? (claimed.Bits & PageSet.Of(page).Bits) != 0 : region.Shared.TryClaim(page));
 
     private int Drop(Region region, long page, int count, int index)
     {
@@ -67,9 +75,22 @@ internal sealed unsafe class PageRemover(
 
     private int MoveOut(Region region, long page, int count, int index)
     {
+        for (int gone = 0; gone < count; gone++)
+        {
+            gone += MoveRun(region, page + gone, count - gone, index + gone, out MapOutcome end);
+            if (end != MapOutcome.Protected || CopyOut(region, page + gone, index + gone) == 0)
+                return gone;
+        }
+
+        return count;
+    }
+
+    private int MoveRun(Region region, long page, int count, int index, out MapOutcome end)
+    {
         int frame = cache.TakeHoles(count, out count);
+        end = mapper.MoveOut(frame, region.AddressOf(page), count, out int done);
         // The program gave the page to the kernel (madvise), and so asked for zeros here and at the silo.
-        if (mapper.MoveOut(frame, region.AddressOf(page), count, out int done) == MapOutcome.Missing)
+        if (end == MapOutcome.Missing)
             mapper.BackSlots(frame + done++, 1);
         cache.GiveHoles(frame + done, count - done);
         byte* images = mapper.ViewSlots(frame, done);
@@ -87,17 +108,18 @@ internal sealed unsafe class PageRemover(
         return done;
     }
 
-    // A page that the kernel holds for direct I/O cannot be seen here, so such programs must pin their buffers.
     private int CopyOut(Region region, long page, int index)
     {
         nint address = region.AddressOf(page);
-        mapper.Protect(address, true);
-        byte* image = mapper.View(address);
-        ulong found = hash.Of(image);
-        PageOutcome outcome = Judge(region, page, found);
+        if (Guarded is null)
+            mapper.Protect(address, true);
+        byte* image = guard.MayCopy() ? mapper.View(address) : null;
+        ulong found = image == null ? 0 : hash.Of(image);
+        PageOutcome outcome = image == null ? PageOutcome.Kept : Judge(region, page, found);
         if (outcome == PageOutcome.Kept)
         {
-            mapper.Protect(address, false);
+            if (Guarded is null)
+                mapper.Protect(address, false);
             return 0;
         }
 

@@ -20,7 +20,7 @@ internal sealed unsafe class SegmentBacking(
     internal const ulong Changed = ulong.MaxValue;
 
     // Without references, so that no garbage collection reads it. Only the front is ever touched.
-    private readonly Slot[] _slots = new Slot[options.CachePages + 1];
+    private Slot[] _slots = new Slot[options.CachePages + 1];
 
     // For each write, the flush that waits for it.
     private readonly PagerCommand?[] _flushes = new PagerCommand?[writes];
@@ -49,6 +49,13 @@ internal sealed unsafe class SegmentBacking(
         if (region[page].Slot == PageEntry.NoSlot)
             region.Table[page] = region[page].WithSlot(Take(region, page, hash.OfZeros));
         return region[page].Slot;
+    }
+
+    /// <summary>Makes sure of so many slots. A reference to a record does not survive that.</summary>
+    internal void Provide(int slots)
+    {
+        if (slots > _slots.Length)
+            Array.Resize(ref _slots, slots + slots / 2);
     }
 
     /// <summary>Has a flush wait for the write of a slot.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Rum.Core;
 using Rum.FastPath.Linux;
 using Rum.Pager.Linux;
@@ -17,6 +18,7 @@ internal sealed class EngineContext : IDisposable
         SharePagesMin = CachePages / LeastSharePart / lanes.Length;
         if (options.FollowsFreeMemory)
             SharePagesMin = (int)Math.Min(SharePagesMin, FreeMemory.FloorPages);
+        OwnDevices = options.OwnsPort ? ProgramIo.MeasureUse() : default;
         Log = options.Log ?? (static text => Console.Error.WriteLine(text));
     }
 
@@ -34,6 +36,12 @@ internal sealed class EngineContext : IDisposable
     internal Action<string> Log { get; }
 
     internal PinCounts Pins { get; } = new();
+
+    /// <inheritdoc cref="PinCheck.Own"/>
+    internal DeviceUse OwnDevices { get; }
+
+    /// <summary>The causes for keeping memory local that have been reported.</summary>
+    internal ConcurrentDictionary<string, bool> IoCauses { get; } = new();
 
     /// <summary>One key, because a page's hash moves with it to another engine.</summary>
     internal PageHash Hash { get; } = PageHash.CreateRandom();

@@ -48,6 +48,9 @@ internal sealed record PagerEngineOptions
     /// <summary>The pins of all engines; null for an engine that is alone.</summary>
     internal PinCounts? Pins { get; init; }
 
+    /// <summary>Null if the program pins the buffers of I/O that eviction cannot see.</summary>
+    internal IProgramIo? Io { get; init; }
+
     /// <summary>Called after the engine has closed a region that has another writer.</summary>
     internal Action? Fenced { get; init; }
 

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <linux/fuse.h>
 #include <pthread.h>
+#include <sched.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -13,6 +14,12 @@
 #include "direct.h"
 
 enum { BYTES = 64 << 10, WORK = 48 << 20, SEED = 7 };
+
+#ifdef WITHOUT_LIBRUM
+#define begin()
+#define rum_alloc malloc
+#define rum_aligned_alloc aligned_alloc
+#endif
 
 /* The mount's root is the file, in a private /var/tmp. */
 static const char *const path = "/var/tmp/file";
@@ -66,7 +73,7 @@ static void mount_file(uint32_t open_flags)
 
 static void evict(void)
 {
-    char *work = malloc(WORK);
+    char *work = rum_alloc(WORK);
     fill(work, WORK, 1);
     verify(work, WORK, 1);
 }
@@ -83,8 +90,9 @@ static void *read_file(void *buffer)
 
 static void read_slowly(uint32_t open_flags, int flags)
 {
+    begin();
     mount_file(open_flags);
-    char *buffer = aligned_alloc(PAGE, WORK), turn;
+    char *buffer = rum_aligned_alloc(PAGE, WORK), turn;
     pthread_t reader;
     file = open(path, O_RDONLY | flags);
     CHECK(pthread_create(&reader, NULL, read_file, buffer) == 0 && read(turns[0], &turn, 1) == 1, "the reader");
@@ -92,7 +100,8 @@ static void read_slowly(uint32_t open_flags, int flags)
     CHECK(shutdown(turns[0], SHUT_WR) == 0 && pthread_join(reader, NULL) == 0 && close(file) == 0, "the reader");
     verify(buffer, BYTES, SEED);
     evict();
-    CHECK(status_mib("RssAnon:") < WORK >> 20, "the memory stays local although the file is closed");
+    for (double end = now_s() + 60; status_mib("RssAnon:") >= WORK >> 20; sched_yield())
+        CHECK(now_s() < end, "the memory stays local although the file is closed");
 }
 
 static void mounts(void) { mount_file(0); }

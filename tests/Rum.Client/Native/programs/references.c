@@ -6,6 +6,7 @@
 #include <linux/aio_abi.h>
 #include <linux/io_uring.h>
 #include <netinet/in.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -42,11 +43,9 @@ static void prepare(void)
     fill(buffer, HUGE_PAGE, 1);
 }
 
-/* As rum.h asks. */
-static void pin_if_copied(void)
+static void pin_if_promised(void)
 {
-    const char *pager = getenv("RUM_PAGER");
-    if (pager != NULL && strcmp(pager, "copy") == 0) CHECK(rum_pin(buffer, BYTES) == 0, "rum_pin");
+    if (getenv("RUM_DMA") != NULL) CHECK(rum_pin(buffer, BYTES) == 0, "rum_pin");
 }
 
 /* Pages leave both changed and unchanged, and the cache is then filled with new and with fetched ones. */
@@ -111,15 +110,17 @@ static void transfer_fixed(int ring, const struct io_uring_params *layout, int o
     CHECK(result == BYTES, "operation %d returned %d", operation, result);
 }
 
-static void use_registered_buffer(void)
+static void use_registered_buffer(int protection)
 {
     struct io_uring_params layout = {0};
     struct iovec range = {buffer, BYTES};
     int ring = (int)syscall(SYS_io_uring_setup, 1, &layout), file = memfd_create("data", 0);
     require(ring >= 0, "io_uring");
-    pin_if_copied();
+    pin_if_promised();
     CHECK(syscall(SYS_io_uring_register, ring, IORING_REGISTER_BUFFERS, &range, 1) == 0, "%s", strerror(errno));
+    CHECK(mprotect(buffer, BYTES, protection) == 0, "%s", strerror(errno));
     evict();
+    CHECK(mprotect(buffer, BYTES, PROT_READ | PROT_WRITE) == 0, "%s", strerror(errno));
     fill(buffer, BYTES, 2);
     transfer_fixed(ring, &layout, IORING_OP_WRITE_FIXED, file);
     receive(file, BYTES, 2);
@@ -135,7 +136,32 @@ static void use_registered_buffer(void)
 static void registers_a_buffer(void)
 {
     prepare();
-    use_registered_buffer();
+    use_registered_buffer(PROT_READ | PROT_WRITE);
+}
+
+/* The kernel moves no page that is read-only. */
+static void protects_a_registered_buffer(void)
+{
+    prepare();
+    use_registered_buffer(PROT_READ);
+}
+
+static void *register_alone(void *main_thread)
+{
+    CHECK(pthread_join(*(pthread_t *)main_thread, NULL) == 0, "pthread_join");
+    use_registered_buffer(PROT_READ | PROT_WRITE);
+    puts("ok outlives_its_main_thread");
+    exit(0);
+}
+
+/* /proc/self then shows neither descriptors nor pins. */
+static void outlives_its_main_thread(void)
+{
+    static pthread_t self, other;
+    prepare();
+    self = pthread_self();
+    CHECK(pthread_create(&other, NULL, register_alone, &self) == 0, "pthread_create");
+    pthread_exit(NULL);
 }
 
 /* It ends before the pin if there is a huge page, on which a move could hang. */
@@ -144,7 +170,7 @@ static void gets_no_huge_pages(void)
     prepare();
     CHECK(madvise(buffer, HUGE_PAGE, MADV_HUGEPAGE) == 0, "%s", strerror(errno));
     CHECK(madvise(buffer, HUGE_PAGE, ADVICE_COLLAPSE) != 0 && errno == EINVAL, "huge pages are permitted");
-    use_registered_buffer();
+    use_registered_buffer(PROT_READ | PROT_WRITE);
 }
 
 static void transfer_direct(aio_context_t context, int operation, int file)
@@ -172,7 +198,7 @@ static void transfers_directly(void)
         CHECK(lseek(file, 0, SEEK_SET) == 0, "lseek");
         receive(file, BYTES, round);
     }
-    pin_if_copied();
+    pin_if_promised();
     for (uint64_t round = 1; round <= 100; round++) {
         fill(local, BYTES, round);
         CHECK(pwrite(file, local, BYTES, 0) == BYTES, "%s", strerror(errno));
@@ -186,6 +212,8 @@ static const struct test tests[] = {
     {"splices", splices},
     {"sends_without_a_copy", sends_without_a_copy},
     {"registers_a_buffer", registers_a_buffer},
+    {"protects_a_registered_buffer", protects_a_registered_buffer},
+    {"outlives_its_main_thread", outlives_its_main_thread},
     {"gets_no_huge_pages", gets_no_huge_pages},
     {"transfers_directly", transfers_directly},
 };

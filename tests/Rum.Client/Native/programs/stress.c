@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdatomic.h>
 
 #ifdef WITHOUT_LIBRUM
@@ -102,13 +103,13 @@ static void *read_words(void *unused)
 }
 
 /*
- * The kernel writes these pages by their physical address while they are being evicted. Pages that are copied, or
- * fetched by who faults, must be pinned for that.
+ * The kernel writes these pages by their physical address while they are being evicted. Pages that are fetched by
+ * who faults must be pinned for that. Where pages are copied, none leaves while the file is open, so that is rare.
  */
 static void *read_directly(void *unused)
 {
     (void)unused;
-    char path[] = "/tmp/rum-stress-XXXXXX";
+    char path[32] = "/tmp/rum-stress-XXXXXX";
     int plain = mkstemp(path), file = plain < 0 ? -1 : open(path, O_RDWR | O_DIRECT);
     unlink(path);
     if (file < 0) {
@@ -117,14 +118,20 @@ static void *read_directly(void *unused)
     }
     const char *mode = getenv("RUM_PAGER");
     const char *fault = getenv("RUM_FAULT");
-    int pin = (mode != NULL && strcmp(mode, "copy") == 0) || (fault != NULL && strcmp(fault, "inline") == 0);
+    int copies = mode != NULL && strcmp(mode, "copy") == 0, pin = fault != NULL && strcmp(fault, "inline") == 0;
     uint64_t *local = aligned_alloc(PAGE, PAGE);
     for (int block = 0; block < DIRECT_PAGES; block++) {
         for (int i = 0; i < PAGE / 8; i++) local[i] = 0xd1ec000000000000u + (uint64_t)block;
         CHECK(pwrite(file, local, PAGE, (off_t)block * PAGE) == PAGE, "%s", strerror(errno));
     }
     uint64_t state = seed * 100 + 60;
+    snprintf(path, sizeof path, "/proc/self/fd/%d", plain);
     while (!stop) {
+        if (copies && direct_reads % 16 == 15) {
+            close(file);
+            for (long long due = operations + 5000; !stop && operations < due;) sched_yield();
+            file = open(path, O_RDONLY | O_DIRECT);
+        }
         uint64_t block = draw(&state) % DIRECT_PAGES;
         unsigned char *to = direct_area + draw(&state) % DIRECT_PAGES * PAGE;
         if (pin && rum_pin(to, PAGE) != 0) continue;

@@ -68,6 +68,8 @@ internal sealed partial class LostUpdateStress : IDisposable
         {
             CacheBytes = CachePages * Page,
             Mode = _options.Mode,
+            // It pins its direct reads where pages are copied. Native/programs/stress.c relies on the checks instead.
+            ChecksIo = false,
             Defect = _options.Defect,
             EnginesMax = _options.Engines,
             EnginesAtStart = _options.EnginesFirst ? _options.Engines : 1,

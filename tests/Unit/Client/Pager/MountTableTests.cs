@@ -1,4 +1,4 @@
-using Rum.Pager.Jobs;
+using Rum.Pager.Linux;
 
 namespace Rum.Unit.Tests.Pager;
 

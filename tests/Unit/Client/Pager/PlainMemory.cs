@@ -33,6 +33,9 @@ internal sealed unsafe class PlainMemory : IPageMapper, IDisposable
     /// <summary>Pages whose touch was given up.</summary>
     public List<nint> Poisoned { get; } = [];
 
+    /// <summary>Mapped pages whose stores are held off.</summary>
+    public HashSet<nint> Protected { get; } = [];
+
     public bool IsMapped(nint page) => _mapped.Contains(page);
 
     public RumError OpenRegion(long reservedBytes, long bytes, bool readOnly, out nint address)
@@ -63,7 +66,7 @@ internal sealed unsafe class PlainMemory : IPageMapper, IDisposable
         for (done = 0; done < count; done++)
         {
             nint at = page + (done << Layout.PageShift);
-            if (!_mapped.Remove(at))
+            if (!Unmap(at))
                 return MapOutcome.Missing;
             Copy(Slots + ((long)(slot + done) << Layout.PageShift), (byte*)at);
         }
@@ -97,12 +100,12 @@ internal sealed unsafe class PlainMemory : IPageMapper, IDisposable
         return MapOutcome.Done;
     }
 
-    public void Protect(nint page, bool on) { }
+    public void Protect(nint page, bool on) => _ = on ? Protected.Add(page) : Protected.Remove(page);
 
     public void Drop(nint page, long count)
     {
         for (long i = 0; i < count; i++)
-            _mapped.Remove(page + (nint)(i << Layout.PageShift));
+            Unmap(page + (nint)(i << Layout.PageShift));
     }
 
     public void Wake(nint page) { }
@@ -119,6 +122,12 @@ internal sealed unsafe class PlainMemory : IPageMapper, IDisposable
     {
         foreach ((nint address, long bytes) in _areas)
             SparseAreas.Unmap(address, bytes);
+    }
+
+    private bool Unmap(nint page)
+    {
+        Protected.Remove(page);
+        return _mapped.Remove(page);
     }
 
     private nint Map(long bytes)

@@ -13,7 +13,7 @@ internal sealed unsafe class ScriptedPager : IPagerEvents, IDisposable
 
     private readonly nint _start;
 
-    public ScriptedPager(bool moves = true, bool readOnly = false, bool prefetches = false)
+    public ScriptedPager(bool moves = true, bool readOnly = false, bool prefetches = false, IProgramIo? io = null)
     {
         int cachePages = prefetches ? 128 * CachePages : CachePages;
         Memory = new(cachePages) { Moves = moves };
@@ -26,6 +26,7 @@ internal sealed unsafe class ScriptedPager : IPagerEvents, IDisposable
                 CachePages = cachePages,
                 FaultTimeoutNs = FaultTimeoutNs,
                 WindowPages = prefetches ? PageBlock.Pages : 0,
+                Io = io,
             }
         );
         var segment = new SegmentHandle(new SegmentId(1), 1, default, default);

@@ -1,4 +1,4 @@
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Linux;
 
 /// <summary>How a file system holds the pages that it reads into.</summary>
 internal enum MountKind

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Rum.Core;
 using static Rum.Pager.Linux.PagerNative;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Linux;
 
 /// <summary>Finds out whether a FUSE server uses direct_io. The kernel then refuses shared mappings.</summary>
 internal static unsafe partial class FuseProbe
@@ -35,11 +35,19 @@ internal static unsafe partial class FuseProbe
 
     private static bool CanMap(string path)
     {
+        // Closing the file in the program's own table of descriptors would release the program's locks on it.
+        const long closeRange = 436,
+            unshare = 2;
+        if (syscall(closeRange, 0, uint.MaxValue, unshare) != 0)
+            return false;
         int file = Open(path, OpenCloseOnExec | OpenNonBlocking);
         nint start = Mmap(0, Layout.PageSize, ProtRead, MapShared, file, 0);
         Close(file);
         return start != -1 && Munmap(start, Layout.PageSize) == 0;
     }
+
+    [LibraryImport("libc")]
+    private static partial long syscall(long number, long first, long last, long flags);
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int statx(int folder, string path, int flags, uint wanted, byte* status);

@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
 using Rum.FastPath.Linux;
-using Rum.Pager.Linux;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Linux;
 
 /// <summary>The open files from which the kernel reads straight into a program's pages.</summary>
 [Flags]
@@ -19,6 +18,9 @@ internal enum FileKinds
 
     /// <summary>Files of an io_uring, whose flags the kernel does not show.</summary>
     Registered = 8,
+
+    /// <summary>An io_uring itself, which may have registered buffers.</summary>
+    Ring = 16,
 }
 
 /// <summary>Looks through a process's descriptors (proc_pid_fdinfo(5)).</summary>
@@ -27,7 +29,8 @@ internal sealed unsafe partial class DirectFiles(string processId) : IDisposable
     private const int WriteOnly = 1,
         Direct = 0x4000,
         Folder = 0x10000,
-        PathOnly = 0x200000;
+        PathOnly = 0x200000,
+        Temporary = 0x400000;
 
     // Offsets in struct linux_dirent64.
     private const int LengthAt = 16,
@@ -46,7 +49,7 @@ internal sealed unsafe partial class DirectFiles(string processId) : IDisposable
     {
         const int capacity = 4096;
         fixed (byte* last = _last)
-            if (*last != 0 && IsFileOrRing(last) && KindOf(last, mounts) is var kinds && (kinds & enough) != 0)
+            if (*last != 0 && KindOf(last, mounts) is var kinds && (kinds & enough) != 0)
                 return kinds;
         Array.Clear(_last);
         if (_folder < 0)
@@ -59,8 +62,7 @@ internal sealed unsafe partial class DirectFiles(string processId) : IDisposable
             for (byte* entry = entries; entry < entries + bytes; entry += *(ushort*)(entry + LengthAt))
             {
                 byte* name = entry + NameAt;
-                if (IsFileOrRing(name))
-                    found |= KindOf(name, mounts);
+                found |= KindOf(name, mounts);
                 if ((found & enough) == 0)
                     continue;
                 MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name).CopyTo(_last);
@@ -77,15 +79,18 @@ internal sealed unsafe partial class DirectFiles(string processId) : IDisposable
     }
 
     // The fdinfo of an epoll must not be read: it takes a lock that epoll_wait holds while it waits for a page.
-    private bool IsFileOrRing(byte* name)
+    private FileKinds KindOf(byte* name, MountTable mounts)
     {
         ReadOnlySpan<byte> ring = "anon_inode:[io_uring]"u8;
         byte* target = stackalloc byte[ring.Length];
         int bytes = (int)readlinkat(_links, name, target, (nuint)ring.Length);
-        return bytes > 0 && (*target == '/' || ring.SequenceEqual(new(target, bytes)));
+        return bytes <= 0 ? 0
+            : *target == '/' ? ReadKind(name, mounts)
+            : ring.SequenceEqual(new(target, bytes)) ? FileKinds.Ring | ReadKind(name, mounts)
+            : 0;
     }
 
-    private FileKinds KindOf(byte* name, MountTable mounts)
+    private FileKinds ReadKind(byte* name, MountTable mounts)
     {
         int file = openat(_folder, name, PagerNative.OpenCloseOnExec),
             flags = 0;
@@ -96,7 +101,8 @@ internal sealed unsafe partial class DirectFiles(string processId) : IDisposable
         ProcFile.TakeWord(ref text, '\t');
         foreach (byte digit in ProcFile.TakeWord(ref text, '\n'))
             flags = flags * 8 + digit - '0';
-        if ((flags & (WriteOnly | Folder | PathOnly)) != 0)
+        // O_TMPFILE includes O_DIRECTORY.
+        if ((flags & (WriteOnly | PathOnly)) != 0 || (flags & (Folder | Temporary)) == Folder)
             return 0;
         if (ProcFile.NumberAfter(text, "\nUserFiles:\t"u8) > 0)
             return FileKinds.Registered;

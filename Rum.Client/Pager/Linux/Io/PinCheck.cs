@@ -1,6 +1,6 @@
 using Rum.FastPath.Linux;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Linux;
 
 /// <summary>
 /// Finds whether the kernel may be writing to a process's pages for I/O. Evicting those would leave the device with
@@ -24,6 +24,7 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
             StaysLocal
             + "it has a file open on a FUSE or 9p mount without a page cache, whose reads eviction could lose. Mount "
             + "it with a cache (no direct_io), or use rum swap",
+        Ring = StaysLocal + "it uses io_uring" + WhenCopying,
         Registered =
             StaysLocal
             + "it has registered files with io_uring, which may be on a file system that does not pin pages for I/O, "
@@ -32,24 +33,30 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
             "the program's memory stays local: its own code calls munmap, mremap or shmat directly, which this "
             + "kernel does not let RUM follow. Use Linux 6.4 or later, or rum swap";
 
-    private static readonly string[] Devices =
+    private static readonly byte[][] Devices =
     [
-        " /dev/infiniband/",
-        " /dev/nvidia",
-        " /dev/kfd",
-        " /dev/dri/",
-        " /dev/vfio/",
-        " anon_inode:[vfio",
+        [.. " /dev/infiniband/"u8],
+        [.. " /dev/nvidia"u8],
+        [.. " /dev/kfd"u8],
+        [.. " /dev/dri/"u8],
+        [.. " /dev/vfio/"u8],
+        [.. " anon_inode:[vfio"u8],
     ];
 
     private readonly DirectFiles _files = new(processId);
     private readonly ProcessMounts _mounts = new(processId, canMove);
+    private readonly string _maps = $"/proc/{processId}/maps";
     private byte[]? _text;
     private (long Size, long UntilNs) _mappings;
-    private bool _hasPins,
-        _hasRing,
-        _hasAio,
-        _hasDevice;
+    private DeviceUse _use;
+    private bool _hasRing,
+        _hasAio;
+
+    /// <summary>What RUM's own DPDK port accounts for. It never touches the program's pages.</summary>
+    internal DeviceUse Own { get; init; }
+
+    /// <summary>Whether <see cref="BeginBatch"/> has anything to find out. This is safe in a signal handler.</summary>
+    internal bool MayMatter => !canMove || _mounts.HasChanged() || _mounts.Table.HasUnpinned;
 
     /// <summary>Why no page of the last batch could leave, as a message; otherwise null.</summary>
     internal string? Cause { get; private set; }
@@ -65,10 +72,23 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
         return canMove && (_mounts.Table.HasUncached || ReadsUnseen(io) || (io & IoKinds.Searched) == 0);
     }
 
-    /// <summary>For pages that are write-protected, so that no new read can begin in them.</summary>
+    /// <summary>
+    /// Why pages must stay, as a message; otherwise null. They must be write-protected, so that no new read can begin
+    /// in them.
+    /// </summary>
+    internal string? Find(IoKinds io, bool moves, long nowNs) =>
+        (moves ? null : FindPins(io, nowNs)) ?? FindReads(io, moves);
+
+    internal DeviceUse MeasureUse(long nowNs)
+    {
+        ReadStatus(nowNs);
+        return _use;
+    }
+
+    /// <summary>Whether <see cref="Find"/> has a cause.</summary>
     internal bool MayBePinned(IoKinds io, bool moves, long nowNs)
     {
-        string? cause = (moves ? null : FindPins(io, nowNs)) ?? FindReads(io, moves);
+        string? cause = Find(io, moves, nowNs);
         // Where pages can be moved, copying concerns only read-only and executable ones.
         if (moves == canMove)
             Cause = cause;
@@ -89,9 +109,10 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
         // The kernel counts a ring's pins late, and root's not at all. Only a ring whose calls are seen is harmless.
         bool mayRegister = (io & IoKinds.RingRegisters) != 0 || _hasRing && (io & IoKinds.RingSeen) == 0;
         return (io & IoKinds.Unfollowed) != 0 ? Unfollowed
-            : _hasPins ? $"{StaysLocal}it has registered buffers, as for io_uring or RDMA{WhenCopying}"
-            : mayRegister ? $"{StaysLocal}it uses io_uring{WhenCopying}"
-            : _hasDevice ? $"{StaysLocal}it uses a GPU, RDMA or VFIO{WhenCopying}"
+            : _use.PinnedKib > Own.PinnedKib
+                ? $"{StaysLocal}it has registered buffers, as for io_uring or RDMA{WhenCopying}"
+            : mayRegister ? Ring
+            : _use.Mappings > Own.Mappings ? $"{StaysLocal}it uses a GPU, RDMA or VFIO{WhenCopying}"
             : null;
     }
 
@@ -104,10 +125,14 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
             unsafeKinds |= moves ? FileKinds.Unpinned : FileKinds.Unpinned | FileKinds.Direct;
         if (_mounts.Table.HasUnpinned)
             unsafeKinds |= FileKinds.Registered;
+        // A ring need not be mapped.
+        if (!moves && (io & IoKinds.RingSeen) == 0)
+            unsafeKinds |= FileKinds.Ring;
         FileKinds open = _files.Find(_mounts.Table, unsafeKinds) & unsafeKinds;
         return (open & FileKinds.Uncached) != 0 ? Uncached
             : (open & FileKinds.Unpinned) != 0 ? Unpinned
             : (open & FileKinds.Registered) != 0 ? Registered
+            : (open & FileKinds.Ring) != 0 ? Ring
             : (open & FileKinds.Direct) != 0 ? $"{StaysLocal}it has a file open with O_DIRECT{WhenCopying}"
             : null;
     }
@@ -116,7 +141,7 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
     {
         Span<byte> status = ProcFile.Read(statusFile, _text ??= new byte[8192]);
         status.Replace((byte)'\t', (byte)' ');
-        _hasPins = ProcFile.NumberAfter(status, "\nVmPin:"u8) > 0;
+        _use = _use with { PinnedKib = ProcFile.NumberAfter(status, "\nVmPin:"u8) };
         // Rings and devices are shared mappings, which do not count as data.
         long size = ProcFile.NumberAfter(status, "\nVmSize:"u8) - ProcFile.NumberAfter(status, "\nVmData:"u8);
         if (size == _mappings.Size && nowNs < _mappings.UntilNs)
@@ -127,15 +152,24 @@ internal sealed class PinCheck(string processId, int statusFile, bool canMove) :
 
     private void ReadMappings()
     {
-        try
+        int maps = ProcFile.Open(_maps),
+            devices = 0;
+        (bool hasRing, bool hasAio, long offset) = (false, false, 0);
+        // Each read returns whole lines.
+        for (; ProcFile.Read(maps, _text, offset) is { Length: > 0 } lines; offset += lines.Length)
         {
-            string maps = File.ReadAllText($"/proc/{processId}/maps");
-            (_hasRing, _hasAio) = (maps.Contains(" anon_inode:[io_uring]"), maps.Contains(" /[aio]"));
-            _hasDevice = Array.Exists(Devices, maps.Contains);
+            hasRing |= lines.IndexOf(" anon_inode:[io_uring]"u8) >= 0;
+            hasAio |= lines.IndexOf(" /[aio]"u8) >= 0;
+            foreach (byte[] device in Devices)
+                devices += lines.Count(device);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            // The process has exited or has made itself non-dumpable. What was read last still holds.
-        }
+
+        PagerNative.Close(maps);
+        // Otherwise the process has exited or has made itself non-dumpable. What was read last still holds.
+        if (offset > 0)
+            (_hasRing, _hasAio, _use) = (hasRing, hasAio, _use with { Mappings = devices });
     }
 }
+
+/// <summary>A process's pinned memory, and its mappings of devices that use DMA.</summary>
+internal readonly record struct DeviceUse(long PinnedKib, int Mappings);

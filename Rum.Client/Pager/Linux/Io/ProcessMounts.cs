@@ -1,7 +1,6 @@
 using Rum.FastPath.Linux;
-using Rum.Pager.Linux;
 
-namespace Rum.Pager.Jobs;
+namespace Rum.Pager.Linux;
 
 /// <summary>Keeps the <see cref="MountTable"/> of a process up to date.</summary>
 internal sealed unsafe class ProcessMounts(string processId, bool canMove) : IDisposable
@@ -16,10 +15,19 @@ internal sealed unsafe class ProcessMounts(string processId, bool canMove) : IDi
 
     internal MountTable Table { get; } = new(canMove && FusePins);
 
-    internal void Refresh(long nowNs)
+    /// <summary>Whether the table must be refreshed because of a new mount, or was never read.</summary>
+    internal bool HasChanged()
     {
         pollfd change = new() { fd = _file };
-        if (nowNs < _readNs && Polling.poll(&change, 1, 0) == 0)
+        // The kernel reports a change only once.
+        if (Polling.poll(&change, 1, 0) != 0)
+            _readNs = 0;
+        return _readNs == 0;
+    }
+
+    internal void Refresh(long nowNs)
+    {
+        if (nowNs < _readNs && !HasChanged())
             return;
         string path = $"/proc/{processId}/mountinfo";
         PagerNative.Close(_file);

@@ -24,11 +24,22 @@ internal sealed class ProgramIo : IProgramIo, IDisposable
 
     public bool CanExamine => !_reports.Defers;
 
-    public bool ConcernsMoves(long nowNs) => _pins.MayMatter && (!CanExamine || Follow().BeginBatch(Io, nowNs));
+    public bool ConcernsMoves(long nowNs)
+    {
+        if (!_pins.MayMatter)
+            return false;
+        if (!CanExamine)
+            return true;
+        TryReplaceThread();
+        return _pins.BeginBatch(Io, nowNs);
+    }
 
     public bool MayWrite(bool moves, long nowNs)
     {
-        if (Follow().Find(Io, moves, nowNs) is not { } cause)
+        string? cause;
+        do cause = _pins.Find(Io, moves, nowNs);
+        while (cause is null && TryReplaceThread());
+        if (cause is null)
             return false;
         if (_context.IoCauses.TryAdd(cause, true))
             _context.Log(
@@ -76,15 +87,15 @@ internal sealed class ProgramIo : IProgramIo, IDisposable
     }
 
     // A thread that has ended shows no descriptors, so another of the program's stands in for it.
-    private PinCheck Follow()
+    private bool TryReplaceThread()
     {
         if (_status < 0 || ProcFile.NumberAfter(ProcFile.Read(_status, stackalloc byte[512]), "\nFDSize:\t"u8) > 0)
-            return _pins;
+            return false;
         if (Directory.EnumerateDirectories("/proc/self/task").FirstOrDefault(IsProgramThread) is not { } thread)
-            return _pins;
+            return false;
         Dispose();
         (_pins, _status) = Open(thread["/proc/".Length..]);
         _pins.BeginBatch(Io, MonotonicClock.NowNs);
-        return _pins;
+        return true;
     }
 }

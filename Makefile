@@ -25,7 +25,7 @@ export DOTNET_NOLOGO := 1
 # eng/install.sh puts Node.js there if the machine has none that is new enough.
 export PATH := $(CURDIR)/artifacts/node/bin:$(PATH)
 
-.PHONY: all install packages dist deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-programs demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans sim chaos fuzz dpdk-soak bench bench-cache bench-estimate format lint api clean help install-packages
+.PHONY: all install packages dist deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-dpdk demo-programs demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans sim chaos fuzz dpdk-soak bench bench-cache bench-estimate format lint api clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
@@ -172,6 +172,11 @@ $(OUT)/bin/bench/%: bench/%.c $(wildcard bench/*.h) $(HEADERS) | native
 demo: install-packages ## Run a program on three local silos; DEMO_MIB=512 DEMO_CACHE_MIB=64 DEMO_COPIES=1 PLANE=static
 	$(if $(ONLY_LIST),@:,@$(MAKE) --no-print-directory -o install-packages ONLY_RUM=yes $(OUT)/bin/demo)
 	$(if $(ONLY_LIST),@:,@$(OUT)/bin/rum demo)
+
+demo-dpdk: install-packages ## Run a program on two Orleans silos over virtual DPDK ports, and then over UDP; DEMO_MIB=512 DEMO_CACHE_MIB=64
+	$(if $(ONLY_LIST),@:,@eng/install.sh dpdk)
+	$(if $(ONLY_LIST),@:,@$(MAKE) --no-print-directory -o install-packages all)
+	$(if $(ONLY_LIST),@:,@eng/demo-dpdk.sh)
 
 demo-programs: all ## Time unmodified programs at half of their memory on RUM and (as root) on swap; PROGRAMS="graph sort"
 	$(if $(ONLY_LIST),@:,@eng/install.sh programs && $(OUT)/bin/rum-bench --quick --variants local swap rum --charts artifacts/demo-programs --only $(patsubst %,'beside-swap.%.50',$(or $(PROGRAMS),*)))

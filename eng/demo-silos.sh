@@ -35,12 +35,12 @@ wait_for() {
 # The shell needn't tell that it is dead.
 end_now() { kill -9 "$1"; wait "$1" 2> /dev/null || true; }
 
-# A demo's data need not outlive it.
+# start_silo INDEX MEMORY [OPTION...]. A demo's data need not outlive it.
 silos=()
 start_silo() {
     local first=()
     [ "$1" != 0 ] || first=(--data "$directory/council" --init --snapshot-every 0s --snapshot-on-stop false)
-    "$RUM" silo run --machines "$directory/machines.csv" --self "127.0.0.1:${silos[$1]}" --memory "$2" --hand-over 0s "${first[@]}" > "$directory/silo-$1.log" 2>&1 &
+    "$RUM" silo run --machines "$directory/machines.csv" --self "127.0.0.1:${silos[$1]}" --memory "$2" --hand-over 0s "${first[@]}" "${@:3}" > "$directory/silo-$1.log" 2>&1 &
     pids+=($!)
     wait_for "$directory/silo-$1.log" joined $!
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Installs the Debian packages that the build needs and that are absent. INSTALL=no only lists them, as does a system without apt.
-# usage: eng/install.sh [bench] [deb] [disk] [helm] [image] [jobs] [kubernetes] [kvs] [lint] [lua] [monitoring] [network] [packages] [pci] [programs] [queues] [real-programs] [s3] [s3-peer] [systems] [tests]   also what these use where it is there; that it can't be had is no error
+# usage: eng/install.sh [bench] [deb] [disk] [dpdk] [helm] [image] [jobs] [kubernetes] [kvs] [lint] [lua] [monitoring] [network] [packages] [pci] [programs] [queues] [real-programs] [s3] [s3-peer] [systems] [tests]   also what these use where it is there; that it can't be had is no error
 set -euo pipefail
 
 # gcc, libc6-dev: the linker step of librum.so and the C programs; g++: the C++ tests; zlib1g-dev: the AOT runtime links libz.
@@ -17,6 +17,7 @@ for group in "$@"; do
         bench) OPTIONAL+=(redis-server memcached sqlite3 iproute2 ethtool python3-pandas default-jdk-headless golang-go fio nbdkit libssl-dev jq gawk zstd) ;;
         deb) OPTIONAL+=(mmdebstrap systemd-container) ;;
         disk) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 jq nbd-client e2fsprogs golang-go postgresql systemd) ;;
+        dpdk) OPTIONAL+=(libdpdk-dev dpdk) ;;
         helm) ;;
         kubernetes) OPTIONAL+=(containerd runc containernetworking-plugins nftables iptables iproute2 jq openssl curl git python3 python3-grpcio mmdebstrap busybox-static procps) ;;
         image) OPTIONAL+=(mmdebstrap umoci runc jq) ;;
@@ -36,7 +37,7 @@ for group in "$@"; do
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
         tests) OPTIONAL+=(default-jdk-headless golang-go fp-compiler musl-tools sqlite3 lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 chromium-headless-shell redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio git python3-cryptography-vectors faketime) ;;
-        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, helm, image, jobs, kubernetes, kvs, lint, lua, monitoring, network, packages, pci, power-cut, programs, queues, real-programs, s3, s3-peer, systems, tests" >&2; exit 2 ;;
+        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, dpdk, helm, image, jobs, kubernetes, kvs, lint, lua, monitoring, network, packages, pci, power-cut, programs, queues, real-programs, s3, s3-peer, systems, tests" >&2; exit 2 ;;
     esac
 done
 

@@ -208,7 +208,11 @@ EXPORT int rum_dpdk_port_info(uint16_t port, struct port_info *out)
     if (error) return error;
     error = rte_eth_macaddr_get(port, &mac);
     if (error) return error;
+#if RTE_VERSION >= RTE_VERSION_NUM(26, 11, 0, 0)
+    rte_eth_dev_get_name_by_port(port, out->name, sizeof out->name);
+#else
     rte_eth_dev_get_name_by_port(port, out->name);
+#endif
     if (info.driver_name) strncpy(out->driver, info.driver_name, sizeof out->driver - 1);
     memcpy(out->mac, mac.addr_bytes, sizeof mac.addr_bytes);
     out->socket = rte_eth_dev_socket_id(port);

@@ -83,20 +83,41 @@ scenario_lowering() {
     echo "ok: a job survives the halving of its limit"
 }
 
-# The guest's kernel cannot move pages.
+# compare_mappings BUILD STEPS
+compare_mappings() {
+    "mappings.$1" 1 "$2" > /run/job/expected
+    env LD_PRELOAD=/usr/local/lib/librum-preload.so RUM_MACHINES=/etc/rum/machines.csv RUM_KEY_FILE=/etc/rum/job.key \
+        RUM_CACHE=4M RUM_LEASE=1h RUM_RUN_REQUIRE=on RUM_RUN_STATS=on \
+        env "mappings.$1" 1 "$2" > /run/job/actual 2> /run/job/mappings.log || fail "the $1 program failed"
+    cmp /run/job/{expected,actual} || fail "the transcripts of the $1 program differ"
+    if [[ $1 = *direct && $(uname -r) = 6.1.* ]]; then
+        grep 'stays local: its own code calls' /run/job/mappings.log || fail "nothing says that it stays local"
+    else
+        grep -E 'evictions +[0-9]{4}' /run/job/mappings.log || fail "too few pages were evicted"
+    fi
+    echo "ok: mappings, threads and forks ($1) give the same results as without RUM on Linux $(uname -r)"
+}
+
+# Linux 6.1 cannot move pages, and has no markers to follow direct system calls by.
 scenario_mappings() {
     local -x TMPDIR=/run/disk
     # For O_DIRECT.
     modprobe -a loop ext4 crc32c_generic
     mkfs.ext4 -q /run/disk.img 256M
     mount --mkdir -o loop /run/disk.img $TMPDIR
-    mappings 1 150 > /run/job/expected
-    env LD_PRELOAD=/usr/local/lib/librum-preload.so RUM_MACHINES=/etc/rum/machines.csv RUM_KEY_FILE=/etc/rum/job.key \
-        RUM_CACHE=4M RUM_LEASE=1h RUM_RUN_REQUIRE=on RUM_RUN_STATS=on \
-        mappings 1 150 > /run/job/actual 2> /run/job/mappings.log || fail "the program failed"
-    cmp /run/job/{expected,actual} || fail "the transcripts differ"
-    grep -E 'evictions +[0-9]{4}' /run/job/mappings.log || fail "too few pages were evicted"
-    echo "ok: mappings, threads and forks give the same results as without RUM on Linux $(uname -r)"
+    compare_mappings dynamic 150
+    compare_mappings direct 60
+    compare_mappings static-direct 60
+}
+
+# The library keeps memory local while the kernel may be writing to it.
+scenario_references() {
+    local test
+    for test in registers_a_buffer outlives_its_main_thread; do
+        LD_LIBRARY_PATH=/usr/local/lib RUM_MACHINES=/etc/rum/machines.csv RUM_KEY_FILE=/etc/rum/job.key RUM_CACHE=8M \
+            RUM_LEASE=1h RUM_START_TIMEOUT=60s references $test &> /run/job/references.log || fail "$test failed"
+        cat /run/job/references.log
+    done
 }
 
 mount -t cgroup2 none /sys/fs/cgroup
@@ -107,7 +128,7 @@ chmod 660 /dev/userfaultfd
 install -d -o job /run/job /etc/rum
 install -o job -m 600 "$1"/{machines.csv,job.key} /etc/rum
 install out/lib/librum{,-preload}.so /usr/local/lib
-install "$1"/{churn,mappings} /usr/local/bin
+install "$1"/{churn,references,mappings.*} /usr/local/bin
 install /dev/stdin /usr/local/bin/job << 'JOB'
 #!/bin/sh
 until [ -e /run/job/go ]; do sleep 2; done | { /usr/local/bin/churn 1; echo "exit $?"; }

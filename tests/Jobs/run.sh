@@ -2,18 +2,19 @@
 # make test-jobs: runs jobs in QEMU guests, with a silo outside of them. Needs root, and runs in a network namespace of
 # its own.
 #
-#   SCENARIOS   default: all. Of guest.sh: mappings lowering slurm systemd. Of machine.sh: numa machine-6.1 machine-6.12
+#   SCENARIOS   default: all. Of guest.sh: mappings references lowering slurm systemd mappings-6.12. Of machine.sh: numa
+#               machine-6.1 machine-6.12
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 fail() { echo "FAILED: $*" >&2; exit 1; }
 
 [ "$(id -u)" = 0 ] || fail "it needs root, for its network namespace and tap"
-read -ra scenarios <<< "${SCENARIOS:-mappings lowering slurm systemd numa machine-6.1 machine-6.12}"
+read -ra scenarios <<< "${SCENARIOS:-mappings references lowering slurm systemd mappings-6.12 numa machine-6.1 machine-6.12}"
 if [ "${1:-}" != --inside ]; then
     for scenario in "${scenarios[@]}"; do
         case $scenario in
-            machine-6.12) tests/Pci/guest.sh --kernel 6.12 ;;
-            mappings | lowering | slurm | systemd | numa | machine-6.1) tests/Pci/guest.sh ;;
+            mappings-6.12 | machine-6.12) tests/Pci/guest.sh --kernel 6.12 ;;
+            mappings | references | lowering | slurm | systemd | numa | machine-6.1) tests/Pci/guest.sh ;;
             *) fail "there is no scenario $scenario; the head of $0 lists them" ;;
         esac
     done
@@ -23,7 +24,11 @@ fi
 place=$(mktemp -d) silo=''
 trap '{ kill -9 $silo || true; wait; } 2> /dev/null; rm -rf "$place"' EXIT
 gcc -O2 -Wall -Wextra -Werror -o "$place/churn" tests/Rum.Silo/Cluster/Programs/churn.c
-gcc -O2 -D_GNU_SOURCE -o "$place/mappings" tests/Rum.Client/Native/programs/mappings.c -lpthread
+compile() { gcc -O2 -D_GNU_SOURCE -o "$place/$1" "tests/Rum.Client/Native/programs/${1%.*}.c" "${@:2}" -lpthread; }
+compile mappings.dynamic
+compile mappings.direct -DDIRECT
+compile mappings.static-direct -DDIRECT -DSTATIC -static
+compile references -Iinclude -Lout/lib -lrum
 
 ip link set lo up
 ip tuntap add dev tap0 mode tap
@@ -64,6 +69,7 @@ fi
 together=()
 for scenario in "${scenarios[@]}"; do
     case $scenario in
+        mappings-6.12) guest --kernel 6.12 -- tests/Jobs/guest.sh "$place" mappings ;;
         numa) guest --numa --memory $((2 * mib)) -- tests/Jobs/machine.sh "$place" numa ;;
         machine-6.1) guest --cpus 1 --memory $mib -- tests/Jobs/machine.sh "$place" machine ;;
         machine-6.12) guest --kernel 6.12 --cpus 1 --memory $mib -- tests/Jobs/machine.sh "$place" machine ;;

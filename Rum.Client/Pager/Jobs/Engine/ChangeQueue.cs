@@ -30,8 +30,37 @@ internal sealed class ChangeQueue(PageTable table, Action<MappingChange> apply, 
     {
         if (!TryApply())
             return;
-        while (!IsEmpty && TryApplyAt(0)) { }
+        while (!IsEmpty)
+        {
+            ShortenFirst();
+            if (!TryApplyAt(0))
+                return;
+        }
     }
+
+    // Before Linux 6.15, an mremap that moves and shrinks reports its former length. Pages that are still in its way
+    // then belong to the destination's neighbors, and the unmapping of its source has the true length.
+    private void ShortenFirst()
+    {
+        MappingChange move = _waiting[0].Change;
+        int source = 1;
+        while (source < _waiting.Count && !IsUnmapAt(source, move.First))
+            source++;
+        if (move.Kind != ChangeKind.Remap || source == _waiting.Count)
+            return;
+        long kept = _waiting[source].Change.Count;
+        if (kept >= move.Count || !HasPages(move.To + kept, move.To + move.Count))
+            return;
+        // The part that it dropped is reported in between, if that was registered.
+        bool isDropped = !HasPages(move.First + kept, move.End);
+        for (int i = 1; i < source; i++)
+            isDropped |= IsUnmapAt(i, move.First + kept) && _waiting[i].Change.End == move.End;
+        if (isDropped)
+            _waiting[0] = (move with { Count = kept }, _waiting[0].MayBeLate);
+    }
+
+    private bool IsUnmapAt(int index, long page) =>
+        _waiting[index].Change is { Kind: ChangeKind.Unmap } unmap && unmap.First == page;
 
     private bool TryApply()
     {

@@ -61,6 +61,27 @@ public sealed class ChangeQueueTests : IDisposable
         Assert.Empty(Used());
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_shrinking_move_that_is_reported_with_its_former_length_spares_its_neighbors(bool hasTail)
+    {
+        _table[1] = _table[2 * Pages + 3] = PageEntry.New;
+        _table[5] = hasTail ? PageEntry.New : default;
+        MappingChange[] tail = hasTail ? [new(ChangeKind.Unmap, 2, Pages - 2)] : [];
+        Report([Remap(0, 2 * Pages), .. tail, new(ChangeKind.Unmap, 0, 2)]);
+        _queue.ApplyAll();
+        Assert.Equal([2 * Pages + 1, 2 * Pages + 3], Used());
+    }
+
+    [Fact]
+    public void A_move_whose_source_stays_and_is_unmapped_in_parts_keeps_its_length()
+    {
+        _table[1] = _table[5] = PageEntry.New;
+        _queue.Add(Remap(0, 2 * Pages));
+        Report(new(ChangeKind.Unmap, 2, Pages - 2), new(ChangeKind.Unmap, 0, 2));
+        _queue.ApplyAll();
+        Assert.Equal([2 * Pages + 1, 2 * Pages + 5], Used());
+    }
+
     // The first two changes bring a remote page into a range that had none.
     [Theory]
     [InlineData(false, Pages + 1), InlineData(false, null)]

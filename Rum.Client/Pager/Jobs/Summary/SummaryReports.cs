@@ -23,7 +23,7 @@ internal sealed class SummaryReports(
     private const long MarginBytes = 4 << 20;
 
     // The peak of a program with a garbage collector differs from run to run.
-    private const int MarginPart = 32;
+    private const int MarginPart = 128;
 
     private readonly long _startNs = MonotonicClock.NowNs;
     private readonly WaitWindow _window = new(MonotonicClock.NowNs);

@@ -27,6 +27,9 @@ internal sealed class CouncilUnreachableException(string message, Exception? inn
 
     /// <summary>Whether silos said that they answer nobody without a key, which this process has not.</summary>
     public bool WantsKey { get; init; }
+
+    /// <summary>Whether a silo completed the handshake, though it answered nothing after it.</summary>
+    public bool HasHandshake { get; init; }
 }
 
 /// <summary>The council answered, but not with what was asked for.</summary>

@@ -18,6 +18,7 @@ namespace Rum.Silo.Council;
 internal sealed class RemoteCouncil : ICouncil, IDisposable
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly IDriver _driver;
     private readonly ControlClient _client;
     private readonly TimeSpan _patience;
     private volatile PeerAddress[] _silos = [];
@@ -40,8 +41,9 @@ internal sealed class RemoteCouncil : ICouncil, IDisposable
     {
         IReadOnlyList<IPEndPoint> addresses = silos.Current;
         _patience = patience;
+        _driver = ProcessKeys.Seal(UdpDriver.Toward(addresses));
         _client = new ControlClient(
-            ProcessKeys.Seal(UdpDriver.Toward(addresses)),
+            _driver,
             [.. addresses.Select(UdpPeer.From)],
             ControlClientOptions.ForCouncil with
             {
@@ -125,9 +127,10 @@ internal sealed class RemoteCouncil : ICouncil, IDisposable
                 WantsKey = true,
             };
         if (_client.WithoutCluster is not { Count: > 0 } homeless)
-            return new(
-                $"no silo answers at {Address} (UDP, waited {_patience.TotalSeconds:0.#} s). {ProcessKeys.Hint}"
-            );
+            return new($"no silo answers at {Address} (UDP, waited {_patience.TotalSeconds:0.#} s). {ProcessKeys.Hint}")
+            {
+                HasHandshake = _driver is SealedDriver { Seals.Handshakes: > 0 },
+            };
         string silos = string.Join(
             ", ",
             homeless.Select(static silo => UdpPeer.ToEndPoint(silo).ToString()).Order().Take(8)

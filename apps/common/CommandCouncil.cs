@@ -18,7 +18,8 @@ internal sealed class CommandCouncil : IDisposable
     private readonly SiloAddresses _addresses;
     private readonly string? _machines;
     private RemoteCouncil _council;
-    private bool _wasAnswered;
+    private bool _wasAnswered,
+        _changedPort;
 
     /// <summary>
     /// Asks at these addresses. <paramref name="machines"/>: the file that names them, if any; a message says how to
@@ -94,6 +95,13 @@ internal sealed class CommandCouncil : IDisposable
             UseKey(key);
             return await AskAnyAsync(request);
         }
+        catch (CouncilUnreachableException e) when (e.HasHandshake && !_wasAnswered && !_changedPort)
+        {
+            // A silo reserves an address for some seconds after a program with another key has used it.
+            _changedPort = true;
+            Reopen();
+            return await AskAnyAsync(request);
+        }
         catch (CouncilUnreachableException e)
         {
             throw new CommandFailedException(
@@ -115,7 +123,13 @@ internal sealed class CommandCouncil : IDisposable
         {
             throw new CommandFailedException(ExitCode.Failed, e.Message);
         }
-        _council.Dispose();
+        Reopen();
+    }
+
+    // The old socket is still open, so the new one gets another port.
+    private void Reopen()
+    {
+        using RemoteCouncil old = _council;
         _council = new RemoteCouncil(_addresses, Patience);
     }
 

@@ -97,7 +97,10 @@ internal sealed unsafe class FileRequestTable(OperationScheduler operations, IPa
         return skip;
     }
 
-    /// <summary>Gives up what is late. Returns whose request has waited longest, if that is long.</summary>
+    /// <summary>
+    /// Gives up what is late, and what is for a revoked directory, which silos no longer answer. Returns whose request
+    /// has waited longest, if that is long.
+    /// </summary>
     public RemoteDirectory? CheckWaiting(long nowNs, long timeoutNs, out long page, out long waitedNs)
     {
         RemoteDirectory? oldest = null;
@@ -113,7 +116,9 @@ internal sealed unsafe class FileRequestTable(OperationScheduler operations, IPa
                 timeoutNs > 0 ? timeoutNs
                 : takesOver ? TakeOverNsMax
                 : long.MaxValue;
-            if (waited >= most)
+            if (request.Directory.IsRevoked)
+                request.Operation?.Fail(PageStatus.Fenced, request.Page);
+            if (waited >= most || request.Directory.IsRevoked)
             {
                 if (takesOver)
                     GiveUpTakeOver(i);

@@ -109,8 +109,30 @@ public sealed unsafe class FileDriverTests
             );
     }
 
+    [Fact]
+    public void A_read_that_is_under_way_fails_when_its_grant_is_revoked()
+    {
+        var silo = new SilentChannel();
+        var driver = new FileDriver(silo, 0, static () => { }, static work => work(), new NoNews());
+        var segment = new SegmentHandle(new SegmentId(1), 1, new ShardId(0), SegmentFlags.None);
+        var directory = new RemoteDirectory("rum://lab/a", segment, 1 << 30, new NoNews());
+        byte* buffer = (byte*)NativeMemory.AllocZeroed(Layout.PageSize);
+        var ended = (nint)(delegate* unmanaged<nint, long, int, void>)&NoteError;
+        driver.Start(FileAction.Read, directory.Pages, 0, Layout.PageSize, buffer, ended, 0, later: true, out _);
+        Assert.True(SpinWait.SpinUntil(() => silo.Asked == 1, TimeSpan.FromMinutes(1)), "the read is never sent");
+        directory.IsRevoked = true;
+        SpinWait.SpinUntil(static () => Volatile.Read(ref s_error) != 0, TimeSpan.FromMinutes(1));
+        Assert.Equal((int)RumError.Forbidden, s_error);
+        driver.Dispose();
+        NativeMemory.Free(buffer);
+    }
+
     private static readonly ManualResetEventSlim s_goesOn = new();
-    private static int s_told;
+    private static int s_told,
+        s_error;
+
+    [UnmanagedCallersOnly]
+    private static void NoteError(nint state, long bytes, int error) => Volatile.Write(ref s_error, error);
 
     [UnmanagedCallersOnly]
     private static void Ended(nint state, long bytes, int error) { }
@@ -159,6 +181,12 @@ public sealed unsafe class FileDriverTests
         public bool TryTrim(in SegmentHandle segment, long page, int count, ulong cookie) => false;
 
         public void Submit() { }
+
+        public int Cancel(ulong cookie)
+        {
+            Answers = true;
+            return 1;
+        }
 
         public int Poll(long nowNs, Span<PageCompletion> completions)
         {

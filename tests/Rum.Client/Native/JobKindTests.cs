@@ -89,11 +89,9 @@ public sealed class JobKindTests(NativePrograms programs)
     [Trait("kind", "long")]
     public void Slow_reads_from_FUSE_survive_eviction(string pager, string build, string test, string? message)
     {
-        string[] alone = ["/usr/bin/unshare", "--mount"];
-        (int code, string output) = programs.Run([], alone, $"fuse.{build}", "mounts");
-        Assert.SkipUnless(code == 0, $"this user cannot mount FUSE: {output}");
+        string[] alone = KernelReferenceTests.LauncherForFuse(programs);
         // With the old version number, RUM does not rely on FUSE to pin pages.
-        (code, output) = programs.Run(
+        (int code, string output) = programs.Run(
             [
                 ("RUM_MACHINES", programs.Machines),
                 ("RUM_START_TIMEOUT", "60s"),

@@ -59,12 +59,10 @@ public sealed class KernelReferenceTests(NativePrograms programs)
     [Trait("kind", "long")]
     public void Slow_reads_from_FUSE_survive_eviction(string pager, string test, string? message)
     {
-        string[] alone = ["/usr/bin/unshare", "--mount"];
-        (int code, string output) = programs.Run([], alone, "fuse", "mounts");
-        Assert.SkipUnless(code == 0, $"this user cannot mount FUSE: {output}");
+        string[] alone = LauncherForFuse(programs);
         Needs.FaultsInSystemCalls();
         // With the old version number, RUM does not rely on FUSE to pin pages.
-        (code, output) = programs.Run(
+        (int code, string output) = programs.Run(
             [
                 ("RUM_MACHINES", programs.Machines),
                 ("RUM_START_TIMEOUT", "60s"),
@@ -76,6 +74,15 @@ public sealed class KernelReferenceTests(NativePrograms programs)
             test
         );
         Assert.True(code == 0 && (message is null ? output == $"ok {test}\n" : output.Contains(message)), output);
+    }
+
+    /// <summary>A launcher with mounts of its own. Skips only if a program without RUM cannot mount there.</summary>
+    internal static string[] LauncherForFuse(NativePrograms programs)
+    {
+        string[] alone = ["/usr/bin/unshare", "--mount"];
+        (int code, string output) = programs.Run([], alone, "fuse.dynamic", "mounts");
+        Assert.SkipUnless(code == 0, $"this user cannot mount FUSE: {output}");
+        return alone;
     }
 
     /// <summary>Skips only if the probe fails without RUM too.</summary>

@@ -287,7 +287,7 @@ int rum_flush_cache(void);
 /*
  * Files on remote memory, for programs that do their own caching: what is read and written goes straight between the
  * silos and a buffer of the program, without page faults and without the local cache. docs/using/files.md says when to
- * use which. A directory has up to 131,064 files; one session at a time may write it.
+ * use which. A directory has up to 1,048,568 files; one session at a time may write it.
  */
 typedef struct rum_dir rum_dir;
 typedef struct rum_file rum_file;

@@ -151,7 +151,12 @@ public sealed class RumDirectory : IAsyncDisposable, ISessionHandle
     internal long LastToken()
     {
         Check();
-        long token = LibRum.rum_client_dir_last_token(_handle);
+        return LastToken(_handle);
+    }
+
+    internal static long LastToken(nint directory)
+    {
+        long token = LibRum.rum_client_dir_last_token(directory);
         if (token < 0)
             RumErrors.Throw((RumError)(-token));
         return token;

@@ -130,6 +130,29 @@ internal static unsafe class Calls
             return LibRum.rum_client_write(address, bytes, from.Length);
     }
 
+    /// <summary>Waits for a change of a name, and throws. Null: the pinned flag has cancelled it.</summary>
+    internal static RumSegmentState? Watch(UInt128 key, RumSegmentState known, ref int cancelled)
+    {
+        (ulong version, long length, int lost) = (known.Version, known.Length, known.IsLost ? 1 : 0);
+        int code = LibRum.rum_client_watch(
+            (ulong)(key >> 64),
+            (ulong)key,
+            ref version,
+            ref length,
+            ref lost,
+            ref cancelled
+        );
+        if (code == (int)RumError.Timeout)
+            return null;
+        RumErrors.ThrowOnFailure(code);
+        return new RumSegmentState
+        {
+            Version = version,
+            Length = length,
+            IsLost = lost != 0,
+        };
+    }
+
     /// <summary>The code of a call that returns a handle.</summary>
     internal static int Handle(nint handle) => handle != 0 ? 0 : LibRum.rum_last_error_code();
 

@@ -60,24 +60,7 @@ internal sealed class NameWait : ISessionHandle
     {
         try
         {
-            (ulong version, long length, int lost) = (known.Version, known.Length, known.IsLost ? 1 : 0);
-            int code = LibRum.rum_client_watch(
-                (ulong)(key >> 64),
-                (ulong)key,
-                ref version,
-                ref length,
-                ref lost,
-                ref _cancelled[0]
-            );
-            if (code == (int)RumError.Timeout)
-                return null;
-            RumErrors.ThrowOnFailure(code);
-            return new RumSegmentState
-            {
-                Version = version,
-                Length = length,
-                IsLost = lost != 0,
-            };
+            return Calls.Watch(key, known, ref _cancelled[0]);
         }
         finally
         {

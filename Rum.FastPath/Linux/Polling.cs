@@ -15,6 +15,16 @@ internal struct timespec
 {
     public long tv_sec;
     public long tv_nsec;
+
+    private const long SecondNs = 1_000_000_000;
+
+    /// <summary>The nearest that 64 bits can count: a time between the years 1678 and 2262.</summary>
+    public readonly long Ns => long.CreateSaturating(((Int128)tv_sec * SecondNs) + tv_nsec);
+
+    public static timespec OfNs(long ns) =>
+        Math.DivRem(ns, SecondNs) is var (seconds, rest) && rest < 0
+            ? new() { tv_sec = seconds - 1, tv_nsec = rest + SecondNs }
+            : new() { tv_sec = seconds, tv_nsec = rest };
 }
 
 /// <summary>What epoll reports; packed on x86-64.</summary>

@@ -13,9 +13,9 @@ namespace Rum.Pager.Abi;
 /// </summary>
 internal static unsafe class FileExports
 {
-    private static readonly FileHandles<RemoteDirectory> Directories = new("the directories", kind: 0);
+    public static readonly FileHandles<RemoteDirectory> Directories = new("the directories", kind: 0);
 
-    private static readonly FileHandles<FileRecord> OpenFiles = new("the files", kind: 1);
+    public static readonly FileHandles<FileRecord> OpenFiles = new("the files", kind: 1);
 
     /// <summary>The session ends, and all handles with it.</summary>
     public static void CloseHandles()
@@ -37,7 +37,7 @@ internal static unsafe class FileExports
                     RumError.InvalidArgument,
                     $"the flags {flags:x} are unknown; the only valid flag is RUM_COPIES(n)."
                 );
-            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            using SessionFiles.Use files = ProcessRuntime.Files.Enter();
             return Directories.Add(
                 files.Service.Open(
                     TextOf(name, "directory"),
@@ -70,22 +70,22 @@ internal static unsafe class FileExports
         {
             string start = Marshal.PtrToStringUTF8((nint)prefix) ?? "";
             RemoteDirectory open = Directories[directory];
-            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            using SessionFiles.Use files = ProcessRuntime.Files.Enter();
             files.Service.Changes.Refresh(open);
-            FileRecord[] all;
+            (string Path, FileRecord File)[] all;
             lock (files.Service.Driver.Gate)
-                all = [.. open.Table.Files.Where(file => file.Name.StartsWith(start, StringComparison.Ordinal))];
-            Array.Sort(all, static (a, b) => string.CompareOrdinal(a.Name, b.Name));
+                all = [.. open.Table.Tree.List().Where(it => it.Path.StartsWith(start, StringComparison.Ordinal))];
+            Array.Sort(all, static (a, b) => string.CompareOrdinal(a.Path, b.Path));
             long used = 0;
-            foreach (FileRecord file in all)
+            foreach ((string path, FileRecord file) in all)
             {
-                int name = Encoding.UTF8.GetByteCount(file.Name);
+                int name = Encoding.UTF8.GetByteCount(path);
                 if (used + 18 + name <= bytes)
                 {
                     *(long*)(to + used) = file.Length;
                     *(long*)(to + used + 8) = file.Created;
                     *(ushort*)(to + used + 16) = (ushort)name;
-                    Encoding.UTF8.GetBytes(file.Name, new Span<byte>(to + used + 18, name));
+                    Encoding.UTF8.GetBytes(path, new Span<byte>(to + used + 18, name));
                 }
                 used += 18 + name;
             }
@@ -102,7 +102,7 @@ internal static unsafe class FileExports
     {
         try
         {
-            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            using SessionFiles.Use files = ProcessRuntime.Files.Enter();
             return (long)files.Service.LastToken(Directories[directory]);
         }
         catch (Exception failure)
@@ -116,10 +116,10 @@ internal static unsafe class FileExports
     {
         try
         {
-            string text = TextOf(name, "file");
+            string text = TextOf(name, "file", mayBePath: true);
             RemoteDirectory open = Directories[directory];
-            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
-            FileRecord file = files.Service.Changes.Open(open, text, create != 0)
+            using SessionFiles.Use files = ProcessRuntime.Files.Enter();
+            FileRecord file = files.Service.Names.Open(open, text, create != 0)
                 ?? throw new CallException(RumError.NotFound, $"the directory '{open.Name}' has no file '{text}'.");
             return OpenFiles.Add(file);
         }
@@ -137,7 +137,7 @@ internal static unsafe class FileExports
     private static int FileDelete(nint directory, byte* name, int* deleted)
     {
         string text = Marshal.PtrToStringUTF8((nint)name) ?? "";
-        return Try(files => *deleted = files.Changes.Delete(Directories[directory], text) ? 1 : 0);
+        return Try(files => *deleted = files.Names.Delete(Directories[directory], text) ? 1 : 0);
     }
 
     [UnmanagedCallersOnly(EntryPoint = "rum_managed_file_length")]
@@ -172,7 +172,7 @@ internal static unsafe class FileExports
     {
         try
         {
-            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            using SessionFiles.Use files = ProcessRuntime.Files.Enter();
             return files
                 .Service.Driver.Do(
                     write != 0 ? FileAction.Write : FileAction.Read,
@@ -210,7 +210,7 @@ internal static unsafe class FileExports
         try
         {
             *bytes = 0;
-            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            using SessionFiles.Use files = ProcessRuntime.Files.Enter();
             if (
                 !files.Service.Driver.Start(
                     write != 0 ? FileAction.Write : FileAction.Read,
@@ -255,10 +255,10 @@ internal static unsafe class FileExports
                     + $"{DirectoryFormat.FileBytesMax >> 50} PiB."
             );
 
-    private static string TextOf(byte* name, string what)
+    private static string TextOf(byte* name, string what, bool mayBePath = false)
     {
         ReadOnlySpan<byte> bytes = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name);
-        if (bytes.Length is 0 or > FileName.BytesMax)
+        if (bytes.Length == 0 || (bytes.Length > FileName.BytesMax && !(mayBePath && bytes.Contains((byte)'/'))))
             throw new CallException(
                 RumError.InvalidArgument,
                 $"a {what} name must have 1 to {FileName.BytesMax} bytes, not {bytes.Length}."
@@ -271,10 +271,10 @@ internal static unsafe class FileExports
         return Encoding.UTF8.GetString(bytes);
     }
 
-    private static int Try(Action<FileService> call) =>
+    public static int Try(Action<FileService> call) =>
         LastError.Try(() =>
         {
-            using SessionFiles.Use files = ProcessRuntime.Current.Files.Enter();
+            using SessionFiles.Use files = ProcessRuntime.Files.Enter();
             call(files.Service);
         });
 }

@@ -14,6 +14,13 @@ internal static class ProcessRuntime
     // The one that rum_end is taking apart.
     private static volatile RumRuntime? s_ending;
 
+    // In place of the other, in a process that has only files.
+    private static volatile FileRuntime? s_files;
+
+    public static SessionFiles Files => s_files?.Files ?? Current.Files;
+
+    public static CouncilSession Council => s_files?.Council ?? Current.Council;
+
     /// <inheritdoc cref="RumRuntime.FlushProgress"/>
     public static long FlushProgress => (s_current ?? s_ending)?.FlushProgress ?? 0;
 
@@ -30,12 +37,30 @@ internal static class ProcessRuntime
     {
         lock (Starting)
         {
-            if (s_current is not null)
-                throw new CallException(
-                    RumError.AlreadyInitialized,
-                    "rum_init was already called; call rum_end before calling it again."
-                );
+            RequireNone();
             s_current = RumRuntime.Start(machines);
+        }
+    }
+
+    /// <inheritdoc cref="FileRuntime.Start"/>
+    public static void StartFiles(string name)
+    {
+        lock (Starting)
+        {
+            RequireNone();
+            s_files = FileRuntime.Start(name);
+        }
+    }
+
+    /// <inheritdoc cref="End"/>
+    public static void EndFiles(Action closeHandles)
+    {
+        lock (Starting)
+        {
+            FileRuntime? runtime = s_files;
+            s_files = null;
+            closeHandles();
+            runtime?.End();
         }
     }
 
@@ -65,5 +90,14 @@ internal static class ProcessRuntime
         s_current = null;
         bool isFlushed = runtime?.EndAtExit() ?? true;
         return (s_ending?.AwaitEndAtExit(static () => Starting.EnterScope().Dispose()) ?? true) && isFlushed;
+    }
+
+    private static void RequireNone()
+    {
+        if (s_current is not null || s_files is not null)
+            throw new CallException(
+                RumError.AlreadyInitialized,
+                "rum_init was already called; call rum_end before calling it again."
+            );
     }
 }

@@ -25,7 +25,7 @@ internal static unsafe class WatchExports
 
     private static void Wait(UInt128 key, ulong* version, long* size, int* lost, double seconds, int* cancelled)
     {
-        NameState now = ProcessRuntime.Current.Council.Names.Wait(
+        NameState now = ProcessRuntime.Council.Names.Wait(
             key,
             new NameState(*version, *size, *lost != 0),
             seconds,

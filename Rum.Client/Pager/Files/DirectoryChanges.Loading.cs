@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.FastPath.Memory;
 using Rum.Pager.Common;
@@ -22,46 +21,50 @@ internal sealed unsafe partial class DirectoryChanges
                     length: (long)directory.Units << (DirectoryFormat.UnitShift - Layout.PageShift)
                 )
                 .Result;
-        byte[] images = Read(directory, out int pages);
+        byte[] images = Read(directory);
         if (!directory.Writable)
         {
             lock (calls.Gate)
-                table.Renew(MemoryMarshal.Cast<byte, FileEntry>(images));
+                table.Renew(images);
             return;
         }
-        table.Lengthen(pages);
-        for (int i = 0; i < pages; i++)
-            if (table.Load(i, images.AsSpan(i << Layout.PageShift, Layout.PageSize)) is { } wrong)
-                throw Unreadable(directory, wrong);
-        if (pages == 0)
+        List<FileRecord> changed = [],
+            unfinished = [];
+        if (table.Load(images, changed, unfinished) is { } wrong)
+            throw Unreadable(directory, wrong);
+        if (images.Length == Layout.PageSize)
             Lengthen(directory);
-        foreach (FileRecord file in table.Unfinished)
-            Finish(file);
-        table.Unfinished.Clear();
+        changed.ForEach(Store);
+        unfinished.ForEach(Finish);
     }
 
     /// <summary>For readers: files as they are now. What a writer knows is so.</summary>
     public void Refresh(RemoteDirectory directory)
     {
-        if (!directory.Writable)
+        if (directory.MayChange)
             Load(directory, fresh: false);
     }
 
-    private byte[] Read(RemoteDirectory directory, out int pages)
+    /// <summary>Whether a segment holds a directory, and not other bytes.</summary>
+    public bool HasTable(RemoteDirectory directory) => FileTable.IsHeader(Read(directory, pages: 1));
+
+    private byte[] Read(RemoteDirectory directory)
     {
-        using var memory = new NativeRegion(DirectoryFormat.TablePagesStep * Layout.PageSize);
-        _ = calls.Do(FileAction.Read, directory.Pages, 0, Layout.PageSize, memory.Start).Result;
-        if (FileTable.Check(new ReadOnlySpan<byte>(memory.Start, Layout.PageSize), out pages) is { } wrong)
-            throw Unreadable(directory, wrong);
-        byte[] images = new byte[pages << Layout.PageShift];
-        for (int first = 0; first < pages; first += DirectoryFormat.TablePagesStep)
+        byte[] header = Read(directory, pages: 1);
+        int pages;
+        lock (calls.Gate)
         {
-            int bytes = Math.Min(DirectoryFormat.TablePagesStep, pages - first) << Layout.PageShift;
-            _ = calls
-                .Do(FileAction.Read, directory.Pages, (first + 1L) << Layout.PageShift, bytes, memory.Start)
-                .Result;
-            new ReadOnlySpan<byte>(memory.Start, bytes).CopyTo(images.AsSpan(first << Layout.PageShift));
+            if (directory.Table.Locate(header, out pages) is { } wrong)
+                throw Unreadable(directory, wrong);
         }
+        return pages == 0 ? header : Read(directory, pages + 1);
+    }
+
+    private byte[] Read(RemoteDirectory directory, int pages)
+    {
+        byte[] images = new byte[pages << Layout.PageShift];
+        fixed (byte* to = images)
+            _ = calls.Do(FileAction.Read, directory.Pages, 0, images.Length, to, own: true).Result;
         return images;
     }
 

@@ -4,88 +4,133 @@ using Rum.Pager.Common;
 namespace Rum.Pager.Files;
 
 /// <summary>
-/// What changes files other than by writing them: created, cut, deleted. Each is decided by one write of a page of the
-/// table; what has to follow is done by the next writer's opening where this one doesn't come to it. Any thread, which
-/// it blocks.
+/// What changes files other than by writing or naming them: flushed, cut, removed. Each is decided by one write of a
+/// page of the table; what has to follow is done by the next writer's opening where this one doesn't come to it. Any
+/// thread, which it blocks.
 /// </summary>
 internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
 {
-    /// <summary>The file of a name; null: there is none, and it was not to be created.</summary>
-    public FileRecord? Open(RemoteDirectory directory, string name, bool create)
-    {
-        FileRecord? file;
-        Refresh(directory);
-        lock (calls.Gate)
-        {
-            file = directory.Table.Find(name);
-            if (file is not null)
-                file.Opens++;
-            if (file is not null || !create)
-                return file;
-            if (!directory.Writable)
-                throw new CallException(
-                    RumError.ReadOnly,
-                    $"the directory '{directory.Name}' is open read-only, and has no file '{name}'."
-                );
-            file = directory.Table.TryCreate(name, Now);
-            if (file is not null)
-                file.Opens++;
-        }
-        if (file is null)
-        {
-            Lengthen(directory);
-            return Open(directory, name, create);
-        }
-        try
-        {
-            Commit(file, file.Stored);
-            return file;
-        }
-        catch (CallException)
-        {
-            lock (calls.Gate)
-            {
-                file.State = FileState.Deleted;
-                directory.Table.Clear(file);
-                directory.Table.Forget(file);
-            }
-            throw;
-        }
-    }
-
-    /// <summary>One opening less. The last one leaves the entry as it should be found.</summary>
-    public void Close(FileRecord file)
+    /// <summary>So many openings less. The last one leaves the entry as it should be found, or removes it.</summary>
+    public void Close(FileRecord file, long openings = 1)
     {
         lock (calls.Gate)
         {
-            if (
-                --file.Opens > 0
-                || file.Directory.Closed
-                || file.State == FileState.Deleted
-                || !file.Directory.Writable
-                || IsTidy(file)
-            )
+            if ((file.Opens -= openings) > 0 || file.Directory.Closed || !file.Directory.Writable || file.IsTable)
                 return;
         }
-        Tidy(file);
+        if (!RemoveIfUnused(file, evenIfOpen: false))
+            Tidy(file);
     }
 
-    /// <summary>The length of what was written before the call is on the silos, too.</summary>
-    public void Flush(FileRecord file)
+    /// <summary>The length of what was written before the call is on the silos, too, and its stamps if asked.</summary>
+    public void Flush(FileRecord file, bool withStamps = false)
     {
         long version;
         lock (calls.Gate)
         {
-            if (!file.Directory.Writable)
+            // The slot of a deleted file may be another's by now.
+            if (!file.Directory.Writable || file.State == FileState.Deleted)
                 return;
             FileTable table = file.Directory.Table;
-            TablePage page = table.PageOf(file);
             version =
-                table.LengthOf(file) != file.Length || (page.Refused >= file.Stored && page.Written < file.Stored)
+                table.LengthOf(file) != file.Length || (withStamps && file.HasNewStamps) || WasRefused(file)
                     ? table.Store(file)
                     : file.Stored;
         }
         Commit(file, version);
+    }
+
+    /// <summary>
+    /// Stores all of a file's entry, so that the next writer need not look for its end. What a write that failed has
+    /// left beyond the length goes.
+    /// </summary>
+    public void Tidy(FileRecord file)
+    {
+        lock (calls.Gate)
+        {
+            if (file.State == FileState.Deleted || IsTidy(file))
+                return;
+        }
+        Take(file);
+        try
+        {
+            if (file.State == FileState.Deleted)
+                return;
+            if (file.Touched > FileRecord.PageEnd(file.Length))
+                Clear(file, file.Length, file.Touched - file.Length);
+            Change(file, () => file.Touched = file.Reach = FileRecord.PageEnd(file.Length));
+        }
+        finally
+        {
+            GiveBack(file);
+        }
+    }
+
+    /// <summary>Sets some of a file's mode, owner and times.</summary>
+    public void Set(FileRecord file, FileChanges what, in FileFacts to)
+    {
+        CheckWritable(file);
+        lock (calls.Gate)
+        {
+            file.Stamp(contents: false);
+            if (what.HasFlag(FileChanges.Mode))
+                file.Mode = (file.Mode & FileModes.KindMask) | (to.Mode & FileModes.PermissionMask);
+            FileStamps stamps = file.Stamps;
+            stamps.User = what.HasFlag(FileChanges.User) ? to.Stamps.User : stamps.User;
+            stamps.Group = what.HasFlag(FileChanges.Group) ? to.Stamps.Group : stamps.Group;
+            stamps.ModifiedNs = what.HasFlag(FileChanges.Modified) ? to.Stamps.ModifiedNs : stamps.ModifiedNs;
+            stamps.AccessedNs = what.HasFlag(FileChanges.Accessed) ? to.Stamps.AccessedNs : stamps.AccessedNs;
+            // A lazy change stands for one that was made at the time that it sets.
+            stamps.ChangedNs = what.HasFlag(FileChanges.Lazily) ? to.Stamps.ChangedNs : stamps.ChangedNs;
+            file.Stamps = stamps;
+        }
+        if (!what.HasFlag(FileChanges.Lazily))
+            Store(file);
+    }
+
+    /// <summary>Puts a file's entry on the silos.</summary>
+    public void Store(FileRecord file)
+    {
+        long version;
+        lock (calls.Gate)
+            version = file.Directory.Table.Store(file);
+        Commit(file, version);
+    }
+
+    /// <summary>Puts the page that had a file's entry on the silos, as it is now.</summary>
+    public void Rewrite(FileRecord file)
+    {
+        long version;
+        lock (calls.Gate)
+            version = file.Directory.Table.PageOf(file).Change();
+        Commit(file, version);
+    }
+
+    /// <summary>Removes an entry that no name leads to, unless it is open. False: it stays.</summary>
+    public bool RemoveIfUnused(FileRecord file, bool evenIfOpen)
+    {
+        bool IsUnused()
+        {
+            lock (calls.Gate)
+                return file is { State: not FileState.Deleted, Folder: null, Links: 0 }
+                    && (evenIfOpen || file.Opens <= 0);
+        }
+        if (!IsUnused())
+            return false;
+        Take(file);
+        try
+        {
+            if (!IsUnused())
+                return false;
+            // Readers must learn of it before they find zeros.
+            Change(file, () => file.State = FileState.Deleted);
+        }
+        finally
+        {
+            GiveBack(file);
+        }
+        Finish(file);
+        return true;
     }
 
     /// <summary>Makes a file longer, by zeros, or shorter.</summary>
@@ -94,6 +139,10 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
         Take(file);
         try
         {
+            if (file.State == FileState.Deleted)
+                throw new CallException(RumError.NotFound, file.Directory.Describe(PageStatus.Gone, file, 0));
+            lock (calls.Gate)
+                file.Stamp(contents: true);
             if (length >= file.Length)
             {
                 Change(file, () => file.Length = length);
@@ -113,11 +162,14 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
     {
         CheckWritable(file);
         long end = Math.Min(offset + length, file.Length),
-            first = FileRecord.UnitsOf(offset),
-            last = end >> DirectoryFormat.UnitShift;
+            first = Layout.PagesFor(offset),
+            last = end >> Layout.PageShift;
         bool frees;
         lock (calls.Gate)
-            frees = file.Runs.HasWithin(first, last);
+        {
+            frees = file.State != FileState.Deleted && file.Runs.HasWithin(first, last);
+            file.Stamp(contents: true);
+        }
         if (!frees)
         {
             Clear(file, offset, end - offset, own: false);
@@ -139,74 +191,38 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
         }
     }
 
-    /// <summary>False: there is no such file.</summary>
-    public bool Delete(RemoteDirectory directory, string name)
-    {
-        FileRecord? file;
-        lock (calls.Gate)
-            file = directory.Table.Find(name);
-        if (file is null)
-            return false;
-        Take(file);
-        try
-        {
-            lock (calls.Gate)
-            {
-                if (file.State == FileState.Deleted)
-                    return false;
-                directory.Table.Delete(file);
-            }
-            Commit(file, file.Stored);
-        }
-        finally
-        {
-            GiveBack(file);
-        }
-        Finish(file);
-        return true;
-    }
-
-    /// <summary>Makes the table longer.</summary>
+    /// <summary>Makes the table longer. One thread at a time.</summary>
     public void Lengthen(RemoteDirectory directory)
     {
         FileTable table = directory.Table;
-        long version;
+        int pages;
         lock (calls.Gate)
-        {
-            if (!table.Lengthen())
-                throw new CallException(
-                    RumError.OutOfMemory,
-                    $"the directory '{directory.Name}' is full: it has {table.Count:N0} files. "
-                        + "Delete some, or use another directory."
-                );
-            table.WriteHeader();
-            version = table.Header.Changed;
-        }
-        _ = calls.Do(FileAction.Commit, directory.Pages, page: table.Header, version: version).Result;
+            pages = table.PlanLonger();
+        if (pages == 0)
+            throw new CallException(
+                RumError.OutOfMemory,
+                $"{directory.Title} is full: it has {table.Count:N0} files. Delete some, or use another directory."
+            );
+        Store(table.Tree.Root);
+        lock (calls.Gate)
+            table.Lengthen(pages);
     }
 
-    private static long Now => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    public static void CheckWritable(FileRecord file)
+    {
+        if (!file.Directory.Writable)
+            throw new CallException(RumError.ReadOnly, $"the directory '{file.Directory.Name}' is open read-only.");
+    }
 
-    // What a write that failed left beyond the length is to go, too.
     private static bool IsTidy(FileRecord file) =>
         file.Reach == FileRecord.PageEnd(file.Length)
         && file.Touched <= file.Reach
-        && file.Directory.Table.LengthOf(file) == file.Length;
+        && file.Directory.Table.LengthOf(file) == file.Length
+        && !file.HasNewStamps
+        && file.Directory.Table.PageOf(file).Written >= file.Stored;
 
-    private void Tidy(FileRecord file)
-    {
-        Take(file);
-        try
-        {
-            if (file.Touched > FileRecord.PageEnd(file.Length))
-                Clear(file, FileRecord.PageEnd(file.Length), file.Touched - FileRecord.PageEnd(file.Length));
-            Change(file, () => file.Touched = file.Reach = FileRecord.PageEnd(file.Length));
-        }
-        finally
-        {
-            GiveBack(file);
-        }
-    }
+    private static bool WasRefused(FileRecord file) =>
+        file.Directory.Table.PageOf(file) is var page && page.Refused >= file.Stored && page.Written < file.Stored;
 
     /// <summary>Drops what a file has beyond its length.</summary>
     private void Cut(FileRecord file)
@@ -215,7 +231,7 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
         FileRun[] runs = [];
         Change(file, () =>
         {
-            runs = file.Runs.TakeOff(FileRecord.UnitsOf(file.Length), long.MaxValue);
+            runs = file.Runs.TakeOff(Layout.PagesFor(file.Length), long.MaxValue);
             (file.State, file.Touched, file.Reach) = (
                 FileState.File,
                 FileRecord.PageEnd(file.Length),
@@ -280,12 +296,6 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
     {
         CheckWritable(file);
         _ = calls.Do(FileAction.Take, file).Result;
-    }
-
-    private static void CheckWritable(FileRecord file)
-    {
-        if (!file.Directory.Writable)
-            throw new CallException(RumError.ReadOnly, $"the directory '{file.Directory.Name}' is open read-only.");
     }
 
     private void GiveBack(FileRecord file)

@@ -9,38 +9,44 @@ namespace Rum.Pager.Files;
 /// what becomes of it.
 /// </summary>
 /// <remarks>
+/// The segment consists of runs, each of which belongs to a file or to the table. The table begins at page 0:
 /// <code>
-///   page 0             header
-///   pages 1 to 16,383  table: entries of 512 B, eight a page; the first Pages of them may be in use
-///   from 64 MiB on     runs of files, in units of 1 MiB, each at a multiple of its size
+///   page 0          the header, and in its last 512 B the entry of the root folder
+///   pages 1 and up  entries of 512 B, eight a page
 /// </code>
+/// Version 1 has no folders, and its table is the first 64 MiB. Its entries are valid in version 2, so a writer
+/// migrates a directory by writing the header.
 /// </remarks>
 internal static class DirectoryFormat
 {
     public const ulong Magic = 0x53454C49464D5552; // "RUMFILES"
-    public const uint Version = 1;
+    public const uint Version = 2;
 
     public const int EntriesPerPage = Layout.PageSize / FileEntry.Bytes;
 
-    /// <summary>Pages of the table.</summary>
-    public const int TablePagesMax = Layout.PagesPerExtent - 1;
+    /// <summary>Pages of the table, without the header.</summary>
+    public const int TablePagesMax = (1 << 17) - 1;
 
-    /// <summary>By so many pages the part of the table that is read at opening grows.</summary>
+    /// <summary>The table grows by so many pages.</summary>
     public const int TablePagesStep = 64;
 
+    /// <summary>A segment's size is a multiple of this unit, and so is the place of a run that is no smaller.</summary>
     public const int UnitShift = 20;
+
+    /// <summary>log2 of the pages of a unit.</summary>
+    public const int UnitOrder = UnitShift - Layout.PageShift;
 
     /// <summary>Units that the largest segment has.</summary>
     public const int Units = (int)(Layout.MaxSegmentSize >> UnitShift);
 
-    /// <summary>log2 of the units that header and table take.</summary>
-    public const int TableOrder = Layout.ExtentShift - UnitShift;
+    /// <summary>log2 of its pages.</summary>
+    public const int SegmentOrder = 32;
 
     /// <summary>Where a file ends at the latest: units that a run can name.</summary>
     public const long FileBytesMax = 1L << (UnitShift + FileRun.StartBits);
 }
 
-/// <summary>Page 0.</summary>
+/// <summary>The beginning of page 0.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal struct DirectoryHeader
 {
@@ -49,6 +55,9 @@ internal struct DirectoryHeader
 
     /// <summary>Pages of the table that may be in use. It is on the silos before an entry beyond is.</summary>
     public uint Pages;
+
+    /// <summary>Where the table is.</summary>
+    public FileRunSlots Runs;
 }
 
 /// <summary>What an entry of the table says of its file.</summary>
@@ -69,63 +78,58 @@ internal enum FileState : byte
     Deleted,
 }
 
-/// <summary>A file in the table.</summary>
-[StructLayout(LayoutKind.Sequential, Size = Bytes)]
-internal unsafe struct FileEntry
-{
-    public const int Bytes = 512;
-
-    public FileState State;
-    public byte NameBytes;
-    public ushort Reserved0;
-    public uint Reserved1;
-
-    /// <summary>As of the last flush.</summary>
-    public long Length;
-
-    /// <summary>
-    /// Invariant: what the runs have from here on is zeros. It is on the silos before anything beyond is written, and
-    /// beyond the page in which the file ends before anything behind its length is.
-    /// </summary>
-    public long Reach;
-
-    /// <summary>When it was created, in milliseconds since 1970; no two files of a directory have the same.</summary>
-    public long Created;
-
-    /// <summary>Where its bytes are; those in no run are zeros.</summary>
-    public FileRunSlots Runs;
-
-    /// <summary>UTF-8.</summary>
-    public FileName Name;
-}
-
 /// <summary>
-/// A part of a file, a power of two of units at a multiple of its size in the file and in the segment. 0: none.
+/// A part of a file: a power of two of pages, at a multiple of its size in the file. One that is smaller than a unit
+/// begins where the file does. 0: none.
 /// </summary>
-/// <remarks>|first unit in the file 35|log2 of its units 5|first unit in the segment 24|</remarks>
+/// <remarks>
+/// <code>
+///   |first unit in the file 35                       |log2 of its units 5|first unit in the segment 24|
+///   |zeros 24|log2 of its pages 3|page in that unit 8|31                 |first unit in the segment 24|
+/// </code>
+/// </remarks>
 internal readonly record struct FileRun(ulong Word)
 {
     public const int StartBits = 35;
     private const int OrderBits = 5,
-        UnitBits = 24;
+        UnitBits = 24,
+        Small = (1 << OrderBits) - 1,
+        UnitOrder = DirectoryFormat.UnitOrder,
+        PageMask = (1 << UnitOrder) - 1;
 
-    public FileRun(long start, int order, uint unit)
-        : this(((ulong)start << (OrderBits + UnitBits)) | ((ulong)order << UnitBits) | unit) { }
+    public FileRun(long start, int order, long place)
+        : this(
+            order < UnitOrder
+                ? Pack(((long)order << UnitOrder) | (place & PageMask), Small, place)
+                : Pack(start >> UnitOrder, order - UnitOrder, place)
+        ) { }
 
     public bool IsNone => Word == 0;
 
-    public long Start => (long)(Word >> (OrderBits + UnitBits));
+    public bool IsSmall => Code == Small;
 
-    public int Order => (int)(Word >> UnitBits) & ((1 << OrderBits) - 1);
+    /// <summary>Its first page in the file.</summary>
+    public long Start => IsSmall ? 0 : High << UnitOrder;
 
-    public uint Unit => (uint)Word & ((1u << UnitBits) - 1);
+    /// <summary>log2 of its pages.</summary>
+    public int Order => IsSmall ? (int)(High >> UnitOrder) & (UnitOrder - 1) : Code + UnitOrder;
+
+    /// <summary>Its first page in the segment.</summary>
+    public long Place => ((long)(Word & ((1u << UnitBits) - 1)) << UnitOrder) | (IsSmall ? High & PageMask : 0);
 
     public long End => Start + (1L << Order);
 
-    public bool Has(long unit) => unit >= Start && unit < End;
+    private long High => (long)(Word >> (OrderBits + UnitBits));
+
+    private int Code => (int)(Word >> UnitBits) & Small;
+
+    public bool Has(long page) => page >= Start && page < End;
+
+    private static ulong Pack(long high, int code, long place) =>
+        ((ulong)high << (OrderBits + UnitBits)) | ((ulong)code << UnitBits) | (ulong)(place >> UnitOrder);
 }
 
-/// <summary>See <see cref="FileEntry.Runs"/>.</summary>
+/// <summary>The runs of a file or of the table, followed by zeros.</summary>
 [InlineArray(Count)]
 internal struct FileRunSlots
 {
@@ -134,7 +138,7 @@ internal struct FileRunSlots
     private FileRun _first;
 }
 
-/// <summary>See <see cref="FileEntry.Name"/>.</summary>
+/// <summary>The UTF-8 of a name in its folder.</summary>
 [InlineArray(BytesMax)]
 internal struct FileName
 {

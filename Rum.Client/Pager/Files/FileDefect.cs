@@ -14,4 +14,7 @@ internal enum FileDefect
 
     /// <summary>What is deleted or cut off stays at the silos.</summary>
     DropsNothing,
+
+    /// <summary>A rename takes the name from the file that it replaces before the other has it.</summary>
+    UnlinksBeforeRename,
 }

@@ -207,7 +207,7 @@ internal sealed unsafe class FileEngine : IDisposable
                 break;
             case FileStep.Look when good:
                 CopyImage(completion.Image, request.Own);
-                FileReads.Judge(request.Operation!, new ReadOnlySpan<byte>(request.Own, Layout.PageSize));
+                FileReads.Judge(request.Operation!, new Span<byte>(request.Own, Layout.PageSize));
                 break;
             case FileStep.Table:
                 request.Table!.End(completion.Status);

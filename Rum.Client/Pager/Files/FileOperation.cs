@@ -11,6 +11,9 @@ internal enum FileAction : byte
     /// <summary>Whole pages become zeros at the silos.</summary>
     Drop,
 
+    /// <summary>Whole pages become those of <see cref="RemoteDirectory.Source"/>.</summary>
+    Clone,
+
     /// <summary>A page of the table is to be on the silos.</summary>
     Commit,
 

@@ -23,6 +23,7 @@ internal sealed unsafe class FilePreparation(
             case FileAction.TakeOver:
                 return BeginTakeOver(operation);
             case FileAction.Commit:
+                Require(operation, FileRecord.UnitsOf(operation.Page!.Page + 1));
                 operation.Prepared = true;
                 return FileTurn.Begun;
             case FileAction.Take:
@@ -37,10 +38,10 @@ internal sealed unsafe class FilePreparation(
         }
         if (operation.Action == FileAction.Write && !file.IsTable && !MakeRoom(operation, file))
             return FileTurn.Begun;
-        if (operation.Action == FileAction.Read && !file.IsTable && !operation.Own)
+        if (operation.Action == FileAction.Read && !operation.Own)
         {
             operation.Length = Math.Clamp(file.Length - operation.Offset, 0, operation.Asked);
-            operation.Looks = !file.Directory.Writable;
+            operation.Looks = file.Directory.MayChange;
         }
         if (!operation.Counted)
             file.Active++;
@@ -82,6 +83,8 @@ internal sealed unsafe class FilePreparation(
             operation.Fail(PageStatus.OutOfMemory, -1);
             return false;
         }
+        if (!operation.Own)
+            file.Stamp(contents: true);
         // A reach beyond the stored length's page tells the next writer to look for the true length.
         long stored = FileRecord.PageEnd(table.LengthOf(file));
         if (end > file.Reach || (end > table.LengthOf(file) && file.Reach <= stored))
@@ -90,15 +93,17 @@ internal sealed unsafe class FilePreparation(
             file.Version = table.Store(file);
         else if (page.Written < file.Version && page.Refused >= file.Version)
             file.Version = page.Change();
-        (operation.Page, operation.Version, operation.Units) = (
-            page,
-            file.Version,
-            file.UnitsFor(operation.Offset, end)
-        );
-        // It is asked for once more: there may be room now.
-        if (operation.Units > file.Directory.Units)
-            file.Directory.Refusal = null;
+        (operation.Page, operation.Version) = (page, file.Version);
+        Require(operation, file.UnitsFor(operation.Offset, end));
         return true;
+    }
+
+    private static void Require(FileOperation operation, uint units)
+    {
+        operation.Units = units;
+        // It is asked for once more: there may be room now.
+        if (units > operation.File.Directory.Units)
+            operation.File.Directory.Refusal = null;
     }
 
     /// <summary>Whether what it needs is on the silos, and the segment large enough.</summary>

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Rum.Core;
 using Rum.FastPath.Client;
 
@@ -45,11 +44,17 @@ internal sealed unsafe class FileReads(FileRequestTable requests, IPageChannel c
                 return false;
             done += part;
         }
-        if (file.Directory.Writable)
+        if (!file.Directory.MayChange)
             return true;
-        PageStatus looked = channel.ReadNow(file.Directory.Handle, PageOfEntry(file), 0, Layout.PageSize, _scratch);
+        PageStatus looked = channel.ReadNow(
+            file.Directory.Handle,
+            file.Directory.Table.PlaceOf(file),
+            0,
+            Layout.PageSize,
+            _scratch
+        );
         return looked == PageStatus.Ok
-            && Renew(file, new ReadOnlySpan<byte>(_scratch, Layout.PageSize))
+            && Renew(file, new Span<byte>(_scratch, Layout.PageSize))
             && Math.Clamp(file.Length - offset, 0, length) == bytes;
     }
 
@@ -91,7 +96,7 @@ internal sealed unsafe class FileReads(FileRequestTable requests, IPageChannel c
         FileRecord file = operation.File;
         if (!buffers.TryTake(out byte* buffer))
             return FileTurn.NoRoom;
-        long page = PageOfEntry(file);
+        long page = file.Directory.Table.PlaceOf(file);
         int index = requests.Take(operation, FileStep.Look, file.Directory, page, 1);
         if (index < 0)
         {
@@ -106,7 +111,7 @@ internal sealed unsafe class FileReads(FileRequestTable requests, IPageChannel c
     }
 
     /// <summary>Whether what was read is the file's; else it is read again, or the file is gone.</summary>
-    public static void Judge(FileOperation operation, ReadOnlySpan<byte> image)
+    public static void Judge(FileOperation operation, Span<byte> image)
     {
         FileRecord file = operation.File;
         bool same = Renew(file, image);
@@ -117,22 +122,19 @@ internal sealed unsafe class FileReads(FileRequestTable requests, IPageChannel c
     }
 
     /// <summary>Takes over what an entry says now; true: its pages are where they were.</summary>
-    private static bool Renew(FileRecord file, ReadOnlySpan<byte> image)
+    private static bool Renew(FileRecord file, Span<byte> image)
     {
-        ref readonly FileEntry entry = ref MemoryMarshal.Cast<byte, FileEntry>(image)[
-            file.Slot % DirectoryFormat.EntriesPerPage
-        ];
+        ref readonly FileEntry entry = ref FileTable.EntryIn(image, file.Slot);
         if (entry.State is FileState.Free or FileState.Deleted || entry.Created != file.Created)
         {
             file.State = FileState.Deleted;
             return false;
         }
         file.Length = entry.Length;
-        if (((ReadOnlySpan<FileRun>)entry.Runs).SequenceEqual(file.Runs.Slots))
+        FileRunSlots runs = entry.Runs;
+        if (((ReadOnlySpan<FileRun>)runs).SequenceEqual(file.Runs.Slots))
             return true;
-        file.Runs = new FileRuns(entry.Runs);
+        file.Runs = new FileRuns(runs);
         return false;
     }
-
-    private static long PageOfEntry(FileRecord file) => 1 + (file.Slot / DirectoryFormat.EntriesPerPage);
 }

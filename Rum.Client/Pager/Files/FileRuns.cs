@@ -5,7 +5,7 @@ namespace Rum.Pager.Files;
 
 /// <summary>
 /// Which runs a file has. Where a smaller one lies within a larger, the smaller has the bytes: a run is only ever added
-/// for a unit that none has, so it is larger than all that it meets, and what was written stays where it is. Each is
+/// for a page that none has, so it is larger than all that it meets, and what was written stays where it is. Each is
 /// about as large as all before together, so that few reach far, wherever a file is written and however much of its
 /// beginning was given back.
 /// </summary>
@@ -13,6 +13,11 @@ internal sealed class FileRuns
 {
     // From here on each makes at least four times as much of all, so that there are never too many.
     private const int Many = 20;
+
+    // A small run is at least eight times the one before, so a file has at most three.
+    private const int SmallStep = 3;
+
+    private const int UnitOrder = DirectoryFormat.UnitOrder;
 
     private FileRunSlots _slots;
 
@@ -34,15 +39,15 @@ internal sealed class FileRuns
     public ReadOnlySpan<FileRun> All => ((ReadOnlySpan<FileRun>)_slots)[..Count];
 
     /// <summary>
-    /// The run that has a unit of the file; none: it is zeros. <paramref name="end"/>: the unit up to which that is so.
+    /// The run that has a page of the file; none: it is zeros. <paramref name="end"/>: the page up to which that is so.
     /// </summary>
-    public FileRun Find(long unit, out long end)
+    public FileRun Find(long page, out long end)
     {
         FileRun found = default;
         end = long.MaxValue;
         foreach (FileRun run in All)
         {
-            if (!run.Has(unit))
+            if (!run.Has(page))
                 continue;
             if (found.IsNone || run.Order < found.Order)
                 found = run;
@@ -51,28 +56,32 @@ internal sealed class FileRuns
             end = found.End;
         // One that begins behind is smaller where it lies within.
         foreach (FileRun run in All)
-            if (run.Start > unit && run.Start < end)
+            if (run.Start > page && run.Start < end)
                 end = run.Start;
         return found;
     }
 
-    /// <summary>Adds a run that has a unit which none has; false: the segment has no room for it.</summary>
-    public bool TryAdd(long unit, RunSpace space)
+    /// <summary>
+    /// Adds a run for a page that none has, of a write that reaches up to the page <paramref name="end"/>. False: the
+    /// segment has no room for it.
+    /// </summary>
+    public bool TryAdd(long page, long end, RunSpace space)
     {
         if (Count == FileRunSlots.Count)
             return false;
-        for (int order = OrderFor(unit); order >= 0; order--)
+        int wanted = SmallOrderFor(end) ?? OrderFor(page);
+        for (int order = wanted; order >= Math.Min(wanted, UnitOrder); order--)
         {
-            if (!space.TryTake(order, out uint place))
+            if (!space.TryTake(order, out long place))
                 continue;
-            _slots[Count++] = new FileRun(unit >> order << order, order, place);
+            _slots[Count++] = new FileRun(page >> order << order, order, place);
             return true;
         }
         return false;
     }
 
     /// <summary>
-    /// Takes off the runs that lie within a range of units wholly. They may be given back when the file's entry is on
+    /// Takes off the runs that lie within a range of pages wholly. They may be given back when the file's entry is on
     /// the silos without them, and what they have is zeros there.
     /// </summary>
     public FileRun[] TakeOff(long start, long end)
@@ -101,17 +110,27 @@ internal sealed class FileRuns
         return false;
     }
 
-    private int OrderFor(long unit)
+    private static int OrderOf(long pages) => BitOperations.Log2(BitOperations.RoundUpToPowerOf2((ulong)pages));
+
+    private int? SmallOrderFor(long end)
+    {
+        int order = OrderOf(end);
+        foreach (FileRun run in All)
+            order = Math.Max(order, run.Order + SmallStep);
+        return order < UnitOrder ? order : null;
+    }
+
+    private int OrderFor(long page)
     {
         long total = 0;
         foreach (FileRun run in All)
-            total += 1L << run.Order;
-        int double_ = BitOperations.Log2(BitOperations.RoundUpToPowerOf2((ulong)Math.Max(total, 1)));
+            total += run.IsSmall ? 0 : 1L << run.Order;
+        int double_ = Math.Max(OrderOf(total), UnitOrder);
         if (Count >= Many)
-            return Math.Min(double_ + 2, BitOperations.Log2(DirectoryFormat.Units) - 1);
+            return Math.Min(double_ + 2, DirectoryFormat.SegmentOrder - 1);
         // As large as fits beside the others, unless that is little.
-        for (int order = total == 0 ? 0 : BitOperations.Log2((ulong)total); order >= 0 && 2L << order >= total; order--)
-            if (IsFree(unit >> order << order, order))
+        for (int order = BitOperations.Log2((ulong)total); order >= UnitOrder && 2L << order >= total; order--)
+            if (IsFree(page >> order << order, order))
                 return order;
         return double_;
     }

@@ -48,8 +48,8 @@ internal sealed unsafe partial class FileService
             out previous
         );
         var handle = new SegmentHandle(segment.Segment, segment.Token, segment.FirstShard, segment.Flags);
-        var volume = new RemoteDirectory(name, handle, segment.Size, _news) { IsVolume = true };
-        volume.Pages.Length = volume.Pages.Touched = segment.Size;
+        var volume = new RemoteDirectory(name, handle, segment.Size, _news);
+        volume.BecomeVolume(segment.Size);
         lock (_gate)
             _volumes.Add(volume);
         _upkeep.MakeWays();

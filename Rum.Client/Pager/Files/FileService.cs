@@ -11,9 +11,9 @@ namespace Rum.Pager.Files;
 /// </summary>
 internal sealed partial class FileService : IDisposable
 {
-    // The smaller one where a tenant has no room for more: the table, and as much for files.
-    private const long SegmentBytes = 1L << 30,
-        SegmentBytesMin = 2L << Layout.ExtentShift;
+    /// <summary>The size of a new directory's segment.</summary>
+    public const long SegmentBytes = 1L << DirectoryFormat.UnitShift;
+
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(100);
 
     private readonly ICouncilSession _council;
@@ -27,6 +27,7 @@ internal sealed partial class FileService : IDisposable
     private readonly object _gate = new();
     private readonly Dictionary<string, RemoteDirectory?> _open = new(StringComparer.Ordinal);
     private readonly List<RemoteDirectory> _volumes = [];
+    private readonly List<RemoteDirectory> _adopted = [];
 
     /// <summary>
     /// Its threads and descriptors are as those of the calling thread. Who calls it has entered
@@ -58,9 +59,10 @@ internal sealed partial class FileService : IDisposable
         {
             Session = council.Session,
         };
-        _upkeep = upkeep = new FileUpkeep(council, transports, _client);
+        _upkeep = upkeep = new FileUpkeep(council, transports, _client, settings.FaultTimeout);
         _driver = new FileDriver(_client, (long)settings.FaultTimeout.TotalNanoseconds, _upkeep.Look, _upkeep.Do, news);
         _changes = new DirectoryChanges(_driver);
+        Names = new DirectoryNames(_driver, _changes);
         _upkeep.Start(_driver, Directories);
     }
 
@@ -70,6 +72,8 @@ internal sealed partial class FileService : IDisposable
     public FileDriver Driver => _driver;
 
     public DirectoryChanges Changes => _changes;
+
+    public DirectoryNames Names { get; }
 
     /// <summary>
     /// The session is over. Any thread, also one with other descriptors than the program's, by which nobody could be
@@ -175,6 +179,11 @@ internal sealed partial class FileService : IDisposable
     /// <summary>One opening less; the last one stores lengths and gives the write token back.</summary>
     public void Close(RemoteDirectory directory)
     {
+        if (directory.IsAnonymous || directory.IsPublished)
+        {
+            CloseAdopted(directory);
+            return;
+        }
         lock (_gate)
         {
             if (--directory.Opens > 0)
@@ -241,21 +250,19 @@ internal sealed partial class FileService : IDisposable
     private RemoteDirectory[] Directories()
     {
         lock (_gate)
-            return [.. _open.Values.OfType<RemoteDirectory>()];
+            return [.. _open.Values.OfType<RemoteDirectory>(), .. _adopted];
     }
 
-    private void Leave(RemoteDirectory directory)
+    /// <summary>Closes all files of a directory, after which the silos have all of it.</summary>
+    public void Seal(RemoteDirectory directory)
     {
-        if (directory.Writable)
+        if (directory is { Writable: true, IsVolume: false, Closed: false })
         {
             FileRecord[] files;
             lock (_driver.Gate)
-                files = [.. directory.Table.Files];
+                files = [.. directory.Table.Files, directory.Root];
             foreach (FileRecord file in files)
-            {
-                file.Opens = 1;
-                _changes.Close(file);
-            }
+                _changes.Close(file, file.Opens);
         }
         lock (_driver.Gate)
         {
@@ -263,6 +270,18 @@ internal sealed partial class FileService : IDisposable
             if (directory.Writable)
                 _client.Settle(directory.Handle);
         }
+    }
+
+    private void Leave(RemoteDirectory directory)
+    {
+        if (directory.IsAnonymous)
+        {
+            lock (_driver.Gate)
+                directory.Closed = true;
+            _council.Execute(new DiscardDraft(_council.Session, directory.Handle.Segment));
+            return;
+        }
+        Seal(directory);
         _council.Execute(new Close(_council.Session, directory.Handle.Segment));
     }
 
@@ -280,9 +299,7 @@ internal sealed partial class FileService : IDisposable
             if (result.Error == RumError.NotFound && write)
             {
                 fresh = true;
-                result = Allocate(key, tag, SegmentBytes, copies);
-                if (result.Error == RumError.OutOfMemory)
-                    result = Allocate(key, tag, SegmentBytesMin, copies);
+                result = Allocate(key, tag, SegmentBytes, SegmentFlags.Sparse, copies);
                 if (result.Error == RumError.AlreadyExists)
                     continue;
             }
@@ -296,16 +313,9 @@ internal sealed partial class FileService : IDisposable
         }
     }
 
-    private Result Allocate(UInt128 key, SegmentTag tag, long bytes, int copies) =>
+    private Result Allocate(UInt128 key, SegmentTag? tag, long bytes, SegmentFlags flags, int copies) =>
         _council.Execute(
-            new Allocate(
-                _council.Session,
-                key,
-                bytes,
-                copies == 0 ? _copies : (byte)copies,
-                SegmentFlags.Sparse,
-                default
-            )
+            new Allocate(_council.Session, key, bytes, copies == 0 ? _copies : (byte)copies, flags, default)
             {
                 Tag = tag,
             }

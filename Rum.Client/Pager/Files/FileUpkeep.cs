@@ -13,6 +13,9 @@ internal sealed class FileUpkeep : IDisposable
 {
     private const int RetryMs = 100;
 
+    // A smaller segment doubles, and a larger one grows by a quarter, because its size counts against the quota.
+    private const uint DoublingUnits = 64;
+
     private readonly ICouncilSession _council;
     private readonly Transports _transports;
     private readonly PageClient _client;
@@ -23,11 +26,13 @@ internal sealed class FileUpkeep : IDisposable
     private FileDriver? _driver;
     private Func<RemoteDirectory[]> _directories = static () => [];
     private readonly Queue<Action> _work = new();
+    private readonly TimeSpan _timeout;
+    private long _unansweredSinceMs; // 0 while the council answers
     private volatile bool _stop;
 
-    public FileUpkeep(ICouncilSession council, Transports transports, PageClient client)
+    public FileUpkeep(ICouncilSession council, Transports transports, PageClient client, TimeSpan timeout)
     {
-        (_council, _transports, _client) = (council, transports, client);
+        (_council, _transports, _client, _timeout) = (council, transports, client, timeout);
         _thread = new Thread(Run, 256 << 10) { IsBackground = true, Name = "rum-file-upkeep" };
     }
 
@@ -132,22 +137,26 @@ internal sealed class FileUpkeep : IDisposable
             wanted = directory.Wanted;
         if (wanted <= directory.Units)
             return;
-        // Twice as large each time: a directory costs the council few decrees.
-        uint units = Math.Min(System.Numerics.BitOperations.RoundUpToPowerOf2(wanted), DirectoryFormat.Units);
+        uint more = wanted < DoublingUnits ? wanted : wanted / 4;
+        uint units = Math.Min(wanted + more, DirectoryFormat.Units);
+        long beganMs = Environment.TickCount64;
         CallException? refusal = null;
         try
         {
             Result result = Resize(directory, units);
             // A tenant may be left with less room than that.
-            if (result.Error == RumError.OutOfMemory && units > wanted)
-                result = Resize(directory, units = wanted);
+            while (result.Error == RumError.OutOfMemory && units > wanted)
+                result = Resize(directory, units = wanted + ((units - wanted) / 4));
             if (result.Error != RumError.None)
                 refusal = new CallException(result.Error, result.Message);
         }
         catch (CallException failure)
         {
+            if (failure.Error == RumError.Unavailable && KeepsWaiting(directory, beganMs))
+                return;
             refusal = failure;
         }
+        _unansweredSinceMs = 0;
         // Nothing may go there by a view from before.
         if (refusal is null)
             MakeWays();
@@ -159,6 +168,17 @@ internal sealed class FileUpkeep : IDisposable
                 directory.Units = units;
         }
         _driver.LookAgain();
+    }
+
+    private bool KeepsWaiting(RemoteDirectory directory, long beganMs)
+    {
+        if (_unansweredSinceMs == 0)
+        {
+            _unansweredSinceMs = beganMs;
+            Host.Say($"rum: {directory.Title} must grow, and waits for the council; see 'rum status'");
+        }
+        Look();
+        return _timeout == TimeSpan.Zero || Environment.TickCount64 - _unansweredSinceMs < _timeout.TotalMilliseconds;
     }
 
     private Result Resize(RemoteDirectory directory, uint units) =>

@@ -69,7 +69,11 @@ internal sealed unsafe class FileWrites(
         if (index < 0)
             return FileTurn.NoRoom;
         requests[index].Pages = count;
-        if (!channel.TryTrim(directory.Handle, page, count, (ulong)index))
+        bool begun =
+            operation.Action == FileAction.Clone
+                ? channel.TryClone(directory.Handle, directory.Source, page, count, (ulong)index)
+                : channel.TryTrim(directory.Handle, page, count, (ulong)index);
+        if (!begun)
             return requests.TakeBack(index);
         _drops++;
         return FileTurn.Begun;

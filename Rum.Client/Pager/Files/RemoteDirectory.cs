@@ -7,7 +7,7 @@ namespace Rum.Pager.Files;
 
 /// <summary>
 /// A directory that this process has open: its segment and its table. What it holds is guarded by the driver's gate.
-/// The operations that change it: <see cref="DirectoryWriter"/>.
+/// The operations that change it: <see cref="DirectoryChanges"/> and <see cref="DirectoryNames"/>.
 /// </summary>
 internal sealed class RemoteDirectory
 {
@@ -23,7 +23,13 @@ internal sealed class RemoteDirectory
         _news = news;
         (Name, Handle, Units) = (name, handle, (uint)(bytes >> DirectoryFormat.UnitShift));
         Table = new FileTable(this);
-        Pages = new FileRecord { Directory = this, Name = "" };
+        Pages = new FileRecord
+        {
+            Directory = this,
+            IsTable = true,
+            Links = 1,
+            Stamps = Table.Tree.Root.Stamps,
+        };
     }
 
     public string Name { get; }
@@ -33,18 +39,46 @@ internal sealed class RemoteDirectory
     public bool Writable => Handle.Token != 0;
 
     /// <summary>It has no table: <see cref="Pages"/> is the whole segment.</summary>
-    public bool IsVolume { get; init; }
+    public bool IsVolume { get; private set; }
+
+    public bool IsPublished => (Handle.Flags & VersionFlags.Published) != 0;
+
+    /// <summary>It is a draft or a job's, and is freed when it is closed.</summary>
+    public bool IsAnonymous { get; init; }
+
+    /// <summary>Whether another process can change it.</summary>
+    public bool MayChange => !Writable && !IsPublished;
+
+    /// <summary>No byte of the segment from here on was ever written.</summary>
+    public long BytesMax => MayChange ? Layout.MaxSegmentSize : (long)Units << DirectoryFormat.UnitShift;
+
+    /// <summary>Of a draft: what publishes it.</summary>
+    public PublishDraft? Publication { get; set; }
+
+    /// <summary>Of a clone: the segment whose pages it shares.</summary>
+    public SegmentId Source { get; set; }
+
+    /// <summary>Held during a change of names. A thread that has it may read the tree without the gate.</summary>
+    public Lock Naming { get; } = new();
+
+    /// <summary>The writes that the last change of names still needs, at most two.</summary>
+    public Queue<Action> NamingSteps { get; } = new();
+
+    /// <summary>The root folder, or the one file that a volume is.</summary>
+    public FileRecord Root => IsVolume ? Pages : Table.Tree.Root;
 
     /// <summary>What messages call it.</summary>
     public string Title =>
-        Name.Length == 0 ? "the disk" : $"the {(IsVolume ? "disk" : "directory")} '{UserText.Printable(Name)}'";
+        Name.Length == 0 ? (IsVolume ? "the disk" : "the job's shared memory")
+        : IsPublished ? $"version {Handle.Segment.Value} of '{UserText.Printable(Name)}'"
+        : $"the {(IsAnonymous ? "draft of" : IsVolume ? "disk" : "directory")} '{UserText.Printable(Name)}'";
 
     /// <summary>Whether a page keeps its memory when zeros are written to it; null: none does.</summary>
     public Func<long, bool>? StoresZeros { get; set; }
 
     public FileTable Table { get; }
 
-    /// <summary>The segment's first extent as a file.</summary>
+    /// <summary>The table as a file.</summary>
     public FileRecord Pages { get; }
 
     /// <summary>Units that the segment has.</summary>
@@ -68,6 +102,13 @@ internal sealed class RemoteDirectory
     /// <summary>Openings that were not closed yet.</summary>
     public int Opens { get; set; } = 1;
 
+    /// <summary>From now on, <see cref="Pages"/> is one file of so many bytes.</summary>
+    public void BecomeVolume(long bytes)
+    {
+        IsVolume = true;
+        Pages.Length = Pages.Touched = bytes;
+    }
+
     /// <summary>The code of a failure; <paramref name="page"/> less than 0: it is no page's.</summary>
     public RumError ErrorOf(PageStatus status, long page) =>
         status switch
@@ -86,7 +127,10 @@ internal sealed class RemoteDirectory
     /// <summary>The same in words. May ask the silos.</summary>
     public string Describe(PageStatus status, FileRecord file, long page)
     {
-        string what = IsVolume || file.IsTable ? Title : $"the file '{file.Name}' in {Title}";
+        string what =
+            file.IsTable || file == Root ? Title
+            : file.Name.Length == 0 ? $"a file in {Title}"
+            : $"the file '{file.Path}' in {Title}";
         return status switch
         {
             PageStatus.OutOfMemory when page < 0 => $"{what} cannot grow: "

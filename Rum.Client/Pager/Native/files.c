@@ -71,10 +71,10 @@ EXPORT int rum_dir_list(rum_dir *dir, const char *prefix, int (*each)(void *stat
     for (int64_t at = 0; at < need;) {
         uint64_t length;
         uint16_t bytes;
-        char name[256];
+        char *name = list + at;
         memcpy(&length, list + at, sizeof length);
         memcpy(&bytes, list + at + 16, sizeof bytes);
-        memcpy(name, list + at + 18, bytes);
+        memmove(name, list + at + 18, bytes);
         name[bytes] = 0;
         at += 18 + bytes;
         if (each(state, name, length) != 0) break;
@@ -204,6 +204,13 @@ EXPORT int rum_client_file_start(rum_file *file, int64_t offset, void *buffer, i
     return error ? error
                  : MANAGED(rum_managed_file_start(file, offset, buffer, length, write, depth + rum_telling >= DEPTH_MAX,
                                                   awaited, done, state, bytes));
+}
+
+/* Starts a session that has only files. rum_client_files_end ends it. */
+EXPORT int rum_client_files_start(const char *name)
+{
+    int error = rum_refused();
+    return error ? error : MANAGED(rum_managed_files_start(name));
 }
 
 EXPORT int64_t rum_client_dir_list(rum_dir *dir, const char *prefix, void *to, int64_t bytes)

@@ -86,6 +86,7 @@ void *rum_managed_volume_open(const char *name, int64_t bytes, unsigned flags, i
                               int (*stores_zeros)(uint64_t), void *facts);
 int64_t rum_managed_dir_list(void *dir, const char *prefix, void *to, int64_t bytes);
 int64_t rum_managed_dir_last_token(void *dir);
+int rum_managed_files_start(const char *name);
 void *rum_managed_file_open(void *dir, const char *name, int create);
 int rum_managed_file_close(void *file);
 int rum_managed_file_delete(void *dir, const char *name, int *deleted);

@@ -50,6 +50,14 @@ internal sealed class ClusterNews(ICouncilSession council, WaitNews waits) : ICl
         );
     }
 
+    /// <summary>The bytes that each silo holds; negative for one that does not answer.</summary>
+    public static long[] AskUse(Member[] silos)
+    {
+        IPEndPoint[] ways = [.. silos.Select(static silo => IPEndPoint.Parse(silo.Endpoint))];
+        using var caller = new UseCaller(ProcessKeys.Seal(UdpDriver.Toward(ways)));
+        return caller.Ask([.. ways.Select(UdpPeer.From)], PatienceNs);
+    }
+
     private static string Ask(ClusterView view)
     {
         Member[] silos =
@@ -63,9 +71,7 @@ internal sealed class ClusterNews(ICouncilSession council, WaitNews waits) : ICl
         long[] used;
         try
         {
-            IPEndPoint[] ways = [.. silos.Select(static silo => IPEndPoint.Parse(silo.Endpoint))];
-            using var caller = new UseCaller(ProcessKeys.Seal(UdpDriver.Toward(ways)));
-            used = caller.Ask([.. ways.Select(UdpPeer.From)], PatienceNs);
+            used = AskUse(silos);
         }
         catch (IOException failure)
         {

@@ -2,12 +2,15 @@ using Rum.Core;
 using Rum.Core.Council;
 using Rum.FastPath.Linux;
 using Rum.Pager.Common;
+using static Rum.Pager.Session.DraftCommands;
 
 namespace Rum.Pager.Session;
 
 /// <summary>Drafts, their publication, and the versions and grants of names. Any thread.</summary>
 internal sealed class SegmentVersions(CouncilSession council, SegmentMapper mapper, SegmentReleases releases)
 {
+    private readonly DraftCommands _drafts = new(council);
+
     /// <summary>Maps a draft of zeros.</summary>
     public MappedSegment CreateDraft(
         nuint size,
@@ -18,14 +21,14 @@ internal sealed class SegmentVersions(CouncilSession council, SegmentMapper mapp
         int copies
     )
     {
-        DraftBase current = Begin(key, tag);
+        DraftBase current = _drafts.Begin(key, tag);
         return DraftAt(mapper.Allocate(size, UInt128.Zero, null, silos, flags, copies), key, tag, current);
     }
 
     /// <summary>Maps a draft with the bytes of the name's current segment.</summary>
     public MappedSegment CloneDraft(UInt128 key, SegmentTag? tag)
     {
-        Begin(key, tag);
+        _drafts.Begin(key, tag);
         (nint clone, DraftBase source) = mapper.CloneNamed(key, tag);
         return DraftAt(clone, key, tag, source);
     }
@@ -48,7 +51,7 @@ internal sealed class SegmentVersions(CouncilSession council, SegmentMapper mapp
             Failures.Check(flushed, "the draft could not be flushed, so nothing was published");
             if (draft.ShrinkUnreported)
                 ThrowIfRefused(council.ExecuteUntilAnswered(new Resize(council.Session, draft.Segment, draft.Bytes)));
-            Commit(publish with { Tag = publish.Tag is { } tag ? tag with { Kind = kind } : null });
+            _drafts.Commit(publish with { Tag = publish.Tag is { } tag ? tag with { Kind = kind } : null });
             return draft.Segment;
         }
         catch (CallException failure) when (failure.Error != RumError.SessionExpired)
@@ -101,38 +104,11 @@ internal sealed class SegmentVersions(CouncilSession council, SegmentMapper mapp
         ThrowIfRefused(council.Execute(new SetGrant(council.Session, name, tenant, on)));
     }
 
-    private static Result ThrowIfRefused(Result result) =>
-        result.Error == RumError.None ? result : throw new CallException(result.Error, result.Message);
-
-    private DraftBase Begin(UInt128 key, SegmentTag? tag)
-    {
-        Result result = council.Execute(new BeginDraft(council.Session, key) { Tag = tag });
-        return ThrowIfRefused(result) is SegmentResult it ? new DraftBase(it.Segment, it.Token) : default;
-    }
-
     private MappedSegment DraftAt(nint address, UInt128 key, SegmentTag? tag, DraftBase current)
     {
         MappedSegment draft = mapper.At(address);
         draft.Publication = new PublishDraft(council.Session, draft.Segment, key, current) { Tag = tag };
         return draft;
-    }
-
-    private void Commit(PublishDraft publish)
-    {
-        try
-        {
-            // Only this session can free its draft. If that is gone, an unanswered attempt has published it.
-            if (council.ExecuteUntilAnswered(publish) is { Error: not RumError.NotFound } result)
-                ThrowIfRefused(result);
-        }
-        catch (CallException unsure)
-            when (unsure.Error is RumError.Unavailable or RumError.Timeout or RumError.SessionExpired)
-        {
-            throw new CallException(
-                unsure.Error,
-                $"it is unknown whether version {publish.Draft.Value} was published: {unsure.Message}"
-            );
-        }
     }
 
     private MappedSegment? TryOpen(UInt128 key, SegmentTag? tag)

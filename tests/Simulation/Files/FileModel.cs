@@ -32,7 +32,7 @@ internal sealed class FileModel(string name)
 
     private readonly List<Cell> _cells = [];
 
-    public string Name => name;
+    public string Name { get; set; } = name;
 
     /// <summary>How long it is at least, for who finds it after its writer died.</summary>
     public int CellsFlushed { get; set; }
@@ -100,11 +100,11 @@ internal sealed class FileModel(string name)
         ReadOnlySpan<ulong> words = MemoryMarshal.Cast<byte, ulong>(bytes);
         int other = words.IndexOfAnyExcept(words[0]);
         if (other >= 0)
-            return $"cell {index} of {name} is of two writes: {words[0]} and {words[other]}";
+            return $"cell {index} of {Name} is of two writes: {words[0]} and {words[other]}";
         foreach (ModelWrite write in At(index).Writes)
             if (write.Stamp == words[0])
                 return null;
-        return $"cell {index} of {name} is {words[0]}, "
+        return $"cell {index} of {Name} is {words[0]}, "
             + $"and may be {string.Join(" or ", At(index).Writes.Select(static write => write.Stamp))}";
     }
 

@@ -14,7 +14,8 @@ namespace Rum.Simulation.Files;
 /// <summary>
 /// A directory of files over a bad network, written by one process after the other: most die in the middle of
 /// something, by whatever they wait for, and the next one finds what was acknowledged. Several writes and reads are
-/// under way at any time, also while files are created, cut, cleared and deleted. All from one seed, in virtual time.
+/// under way at any time, also while files are created, cut, cleared, renamed and deleted.
+/// All from one seed, in virtual time.
 /// </summary>
 internal sealed unsafe class FileSimulation : IDisposable
 {
@@ -153,10 +154,10 @@ internal sealed unsafe class FileSimulation : IDisposable
         {
             model = new FileModel(name) { Busy = true };
             _models.Add(name, model);
-            _process!.Changes.Open(_directory!, name, create: true);
+            _process!.Names.Open(_directory!, name, create: true);
             model.Busy = false;
         }
-        FileRecord file = _directory!.Table.Find(name) ?? throw World.Wrong($"{name} is gone");
+        FileRecord file = _directory!.Table.Tree.Find(name) ?? throw World.Wrong($"{name} is gone");
         int first = _random.Next(4) == 0 ? _random.Next(CellsMax) : Math.Min(model.Cells, CellsMax),
             count = _random.Next(3) == 0 ? _random.Next(1, 60) : _random.Next(1, 5);
         switch (what)
@@ -195,6 +196,9 @@ internal sealed unsafe class FileSimulation : IDisposable
                 _process!.Changes.Flush(file);
                 model.CellsFlushed = Math.Max(model.CellsFlushed, Math.Min(cellsNow, model.Cells));
                 break;
+            case 4:
+                Rename(model, $"file {_random.Next(Names)}");
+                break;
             case < 25:
                 Write(model, file, first, count);
                 break;
@@ -225,12 +229,33 @@ internal sealed unsafe class FileSimulation : IDisposable
         _models.Remove(name);
         // Should the process die now, it is there or not.
         _deleting = model;
-        if (!_process!.Changes.Delete(_directory!, name))
+        if (!_process!.Names.Delete(_directory!, name))
             throw World.Wrong($"{name} could not be deleted");
         _deleting = null;
     }
 
+    private void Rename(FileModel model, string name)
+    {
+        FileRecord root = _directory!.Root;
+        while (_process!.Started > 0)
+            Step();
+        // Simulated calls close nothing, and a file that is open would outlive its name.
+        root.Children!.GetValueOrDefault(name)?.Opens = 0;
+        _renaming = (model, name);
+        _process.Names.Rename(root, model.Name, root, name, replaces: true);
+        NoteRename();
+    }
+
+    private void NoteRename()
+    {
+        (FileModel model, string name) = _renaming!.Value;
+        _models.Remove(model.Name);
+        _models[model.Name = name] = model;
+        _renaming = null;
+    }
+
     private FileModel? _deleting;
+    private (FileModel Model, string Name)? _renaming;
 
     private void Write(FileModel model, FileRecord file, int first, int count)
     {
@@ -288,6 +313,9 @@ internal sealed unsafe class FileSimulation : IDisposable
         if (_deleting is { } half && found.Contains(half.Name))
             _models[half.Name] = half;
         _deleting = null;
+        if (_renaming is { } rename && !found.Contains(rename.Model.Name))
+            NoteRename();
+        _renaming = null;
         // One that was just being created may be there or not.
         foreach (FileModel missing in _models.Values.Where(model => !found.Contains(model.Name)).ToArray())
         {
@@ -325,7 +353,7 @@ internal sealed unsafe class FileSimulation : IDisposable
         if (fresh)
             result = _council.Apply(
                 new RequestId(_session, 0, ++_request),
-                new Allocate(_session, 7, 2 * Layout.ExtentSize, (byte)_copies, SegmentFlags.Sparse, default)
+                new Allocate(_session, 7, FileService.SegmentBytes, (byte)_copies, SegmentFlags.Sparse, default)
             );
         if (result is not SegmentResult { Error: RumError.None } segment)
             throw World.Wrong($"no segment: {result.Message}");

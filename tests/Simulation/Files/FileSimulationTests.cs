@@ -62,6 +62,7 @@ public sealed class FileSimulationTests
     [InlineData(nameof(FileDefect.WritesSideBySide), "")]
     [InlineData(nameof(FileDefect.PagesBeforeEntry), "were written")]
     [InlineData(nameof(FileDefect.DropsNothing), "may be 0")]
+    [InlineData(nameof(FileDefect.UnlinksBeforeRename), "is gone")]
     public void A_broken_rule_is_caught(string defect, string says)
     {
         for (int seed = 1; seed <= 60; seed++)

@@ -23,11 +23,14 @@ internal sealed unsafe class SimulatedFiles : IFileCalls, IDisposable
         (_client, _goOn) = (client, goOn);
         _engine = new FileEngine(client, () => Grows = true, defect);
         Changes = new DirectoryChanges(this);
+        Names = new DirectoryNames(this, Changes, defect);
     }
 
     public Lock Gate { get; } = new();
 
     public DirectoryChanges Changes { get; }
+
+    public DirectoryNames Names { get; }
 
     public PageClient Client => _client;
 

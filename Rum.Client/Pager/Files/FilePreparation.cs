@@ -110,6 +110,8 @@ internal sealed unsafe class FilePreparation(
     public FileTurn Committed(FileOperation operation, TablePage page)
     {
         RemoteDirectory directory = operation.File.Directory;
+        if (operation.Action == FileAction.Write && operation.Units > 0)
+            Place(operation, operation.File);
         if (operation.Units > directory.Units)
         {
             if (directory.Refusal is not null)
@@ -138,6 +140,17 @@ internal sealed unsafe class FilePreparation(
             return FileTurn.Begun;
         }
         return page.UnderWay != 0 || TryWriteTable(directory, page) ? FileTurn.Later : FileTurn.NoRoom;
+    }
+
+    private static void Place(FileOperation write, FileRecord file)
+    {
+        if (write.Units > file.Directory.Units && file.Directory.Refusal is not null)
+        {
+            file.Directory.Table.Lower(file, write.Offset, write.Offset + write.Length);
+            write.Units = file.UnitsFor(write.Offset, write.Offset + write.Length);
+        }
+        // This write or another may have moved its runs.
+        write.Version = Math.Max(write.Version, file.MovedIn);
     }
 
     private bool TryWriteTable(RemoteDirectory directory, TablePage page)

@@ -76,6 +76,9 @@ internal sealed class FileRecord
     /// </summary>
     public long Version { get; set; }
 
+    /// <summary>The same for the last move of a run, for which earlier writes must wait too.</summary>
+    public long MovedIn { get; set; }
+
     /// <summary>The version of the table's page that has its entry as it was stored last.</summary>
     public long Stored { get; set; }
 

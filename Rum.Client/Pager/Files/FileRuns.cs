@@ -4,10 +4,9 @@ using Rum.Core;
 namespace Rum.Pager.Files;
 
 /// <summary>
-/// Which runs a file has. Where a smaller one lies within a larger, the smaller has the bytes: a run is only ever added
-/// for a page that none has, so it is larger than all that it meets, and what was written stays where it is. Each is
-/// about as large as all before together, so that few reach far, wherever a file is written and however much of its
-/// beginning was given back.
+/// Which runs a file has. Where a smaller one lies within a larger, the smaller has the bytes. A run only ever takes
+/// pages that none has written, so what was written stays where it is. Each is about as large as all before together,
+/// so that few reach far, wherever a file is written and however much of its beginning was given back.
 /// </summary>
 internal sealed class FileRuns
 {
@@ -75,6 +74,34 @@ internal sealed class FileRuns
             if (!space.TryTake(order, out long place))
                 continue;
             _slots[Count++] = new FileRun(page >> order << order, order, place);
+            return true;
+        }
+        return false;
+    }
+
+    /// <summary>
+    /// Gives a page a place below <paramref name="limit"/>, the end of a segment that cannot grow. Nothing was written
+    /// beyond that, so a run that lies there can move, and a smaller one can stand in for a part that lies there.
+    /// <paramref name="vacated"/> is where a run was before it moved.
+    /// </summary>
+    public bool TryLower(long page, long limit, RunSpace space, out FileRun vacated)
+    {
+        FileRun run = Find(page, out _);
+        long beyond = run.Start + Math.Max(0, limit - run.Place);
+        vacated = default;
+        for (int order = run.Order; order >= Math.Min(run.Order, UnitOrder); order--)
+        {
+            long start = page >> order << order;
+            if (start < beyond || (order < run.Order && Count >= Many) || !space.TryTake(order, out long place))
+                continue;
+            if (place + page - start >= limit)
+            {
+                space.Give(place, order);
+                continue;
+            }
+            if (order == run.Order)
+                vacated = run;
+            _slots[order == run.Order ? All.IndexOf(run) : Count++] = new FileRun(start, order, place);
             return true;
         }
         return false;

@@ -16,6 +16,9 @@ internal sealed partial class FileTable
     private readonly List<TablePage> _pages = [new(0)];
     private readonly SortedSet<int> _free = [];
     private readonly RunSpace _space = new(DirectoryFormat.SegmentOrder);
+
+    // Runs that have moved, until the change of the page that says so is on the silos.
+    private readonly List<(FileRun Run, TablePage Page, long Version)> _vacated = [];
     private long _lastCreated;
 
     /// <summary>An empty table.</summary>
@@ -147,11 +150,32 @@ internal sealed partial class FileTable
                 page = next;
                 continue;
             }
+            GiveVacated();
             if (!file.Runs.TryAdd(page, last, _space))
                 return false;
             changed = true;
         }
         return true;
+    }
+
+    /// <summary>Moves what a range has beyond the segment's end into the space that other files have left.</summary>
+    public void Lower(FileRecord file, long offset, long end)
+    {
+        GiveVacated();
+        for (long at = offset; at < end; )
+        {
+            if (file.PageOf(at, out long together) >= 0)
+            {
+                at += together;
+                continue;
+            }
+            long limit = _directory.BytesMax >> Layout.PageShift;
+            if (!file.Runs.TryLower(at >> Layout.PageShift, limit, _space, out FileRun vacated))
+                return;
+            file.Version = file.MovedIn = Store(file);
+            if (!vacated.IsNone)
+                _vacated.Add((vacated, PageOf(file), file.Version));
+        }
     }
 
     /// <summary>Runs that are zeros on the silos, and in no entry there, are free.</summary>
@@ -162,6 +186,17 @@ internal sealed partial class FileTable
     }
 
     private static int IndexOf(int slot) => (slot + PerPage) / PerPage;
+
+    private void GiveVacated()
+    {
+        for (int i = _vacated.Count - 1; i >= 0; i--)
+        {
+            if (_vacated[i].Page.Written < _vacated[i].Version)
+                continue;
+            GiveRuns([_vacated[i].Run]);
+            _vacated.RemoveAt(i);
+        }
+    }
 
     private long PlaceOf(int index)
     {

@@ -393,7 +393,7 @@ internal sealed unsafe class FileSimulation : IDisposable
 
     private void Step()
     {
-        if (_mayDie && _random.Next(4_000) == 0)
+        if (_mayDie && _random.Next(_renaming is null ? 4_000 : 200) == 0)
         {
             _mayDie = false;
             _world.Headline("writer", "dies");

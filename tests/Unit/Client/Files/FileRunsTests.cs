@@ -54,6 +54,41 @@ public sealed class FileRunsTests
     }
 
     [Fact]
+    public void A_segment_that_cannot_grow_is_filled_and_no_written_page_moves()
+    {
+        const int Limit = 64 << DirectoryFormat.UnitOrder;
+        for (int seed = 1; seed <= 50; seed++)
+        {
+            var random = new Random(seed);
+            var space = new RunSpace(Order);
+            int other = random.Next(DirectoryFormat.UnitOrder + 3, DirectoryFormat.UnitOrder + 6);
+            Assert.True(space.TryTakeAt(0, 6) && space.TryTakeAt(random.Next(1, 8) << 8, other));
+            Assert.True(space.TryTake(other, out long deleted));
+            var runs = new FileRuns();
+            List<long> places = [];
+            Fill();
+            int before = places.Count;
+            space.Give(deleted, other);
+            Fill();
+
+            Assert.True(places.Count > before || deleted >= Limit, $"seed {seed}: the freed space was not used");
+            Assert.Equal(places, places.Select((_, page) => PlaceOf(runs, page)));
+            Assert.Equal(places.Count, places.Distinct().Count(static place => place < Limit));
+
+            void Fill()
+            {
+                for (int page = places.Count; ; page++)
+                {
+                    Assert.True(!runs.Find(page, out _).IsNone || runs.TryAdd(page, page + 1, space));
+                    if (PlaceOf(runs, page) >= Limit && !runs.TryLower(page, Limit, space, out _))
+                        return;
+                    places.Add(PlaceOf(runs, page));
+                }
+            }
+        }
+    }
+
+    [Fact]
     public void A_range_ends_where_another_run_begins()
     {
         var space = new RunSpace(Order);

@@ -30,4 +30,7 @@ rum_files=$(ulimit -Hn)
 [ "$(ulimit -f)" = unlimited ] || export DOTNET_EnableWriteXorExecute=0
 # The runtime aborts when it cannot restart its idle compiler thread, so a server keeps that thread.
 [ "$rum_name $1" = "rum run" ] || export DOTNET_TC_BackgroundWorkerTimeoutMs=7FFFFFFF
+# The server of a job's shared memory counts against the job's limit, and compiles nothing while that is reached.
+[ "$1" != --mount-server ] ||
+    export DOTNET_gcConcurrent=0 DOTNET_GCgen0size=100000 DOTNET_TieredCompilation=0 DOTNET_EnableDiagnostics=0
 exec "$rum_dotnet" "$(dirname "$rum_own")/../lib/$rum_name/$rum_name.dll" "$@"

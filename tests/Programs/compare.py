@@ -14,18 +14,14 @@ from pathlib import Path
 import group
 from programs import PROGRAMS, Program
 
-RIGHT, EXPLAINED, LEFT_OUT, FAILED = "right", "killed with a true message", "left out", "FAILED"
+RIGHT, LEFT_OUT, FAILED = "right", "left out", "FAILED"
 
 
-def judge(program: Program, local: group.Outcome, remote: group.Outcome) -> tuple[str, str]:
+def judge(local: group.Outcome, remote: group.Outcome) -> tuple[str, str]:
     if remote.code == 0 and remote.digest != local.digest:
         return FAILED, "WRONG OUTPUT"
     if remote.code == 0 and remote.kills == 0:
         return RIGHT, ""
-    if program.may_fail_for and remote.code and remote.kills > 0:
-        for line in remote.errors.splitlines():
-            if line.startswith("rum:") and "killed" in line and program.may_fail_for in line:
-                return EXPLAINED, line
     ending = "timeout" if remote.code is None else f"exit code {remote.code}"
     return FAILED, f"{ending}, {remote.kills} killed by the kernel\n{remote.errors[-1500:]}".rstrip()
 
@@ -44,9 +40,9 @@ def compare(program: Program, directory: Path) -> tuple[str, str]:
     local = group.run(user + command, directory)
     if local.code != 0 or not local.digest:
         return FAILED, f"it fails or prints nothing without RUM\n{local.errors[-1500:]}"
-    remote = group.run([*user, "rum", "run", "--", *command], directory, local.peak // 2)
+    remote = group.run([*user, "rum", "run", *program.options, "--", *command], directory, local.peak // 2)
     print(f"{local.peak >> 20:8} {local.peak >> 21:9} {local.seconds:7.1f} {remote.seconds:6.1f}  ", end="")
-    return judge(program, local, remote)
+    return judge(local, remote)
 
 
 def main(place: Path, names: list[str]) -> int:

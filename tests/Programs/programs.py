@@ -1,4 +1,7 @@
-"""The twenty kinds of program. Each needs a few hundred MiB, and prints the same in every run."""
+"""Twenty kinds of program, and two more uses of shared memory.
+
+Each needs a few hundred MiB, and prints the same in every run.
+"""
 from dataclasses import dataclass
 
 
@@ -11,8 +14,8 @@ class Program:
     prepare: str = ":"
     needs_conda: bool = False
     refuses_root: bool = False
-    # If set, the program may fail, provided that RUM's explanation of the kill contains this text.
-    may_fail_for: str = ""
+    # Of rum run.
+    options: tuple[str, ...] = ()
 
 
 PYTHON = "/usr/bin/python3"
@@ -52,11 +55,7 @@ PROGRAMS = [
     ),
     Program("pool", f"{PYTHON} pool.py"),
     Program("xargs", "sh -c 'yes 12 | head -n 16 | xargs -P16 -I MIB ./blocks MIB 2'", "gcc -O2 -o blocks blocks.c"),
-    Program(
-        "postgres-parallel",
-        "sh postgres.sh 2",
-        "sh postgres.sh prepare",
-        refuses_root=True,
-        may_fail_for="shared memory",
-    ),
+    Program("postgres-parallel", "sh postgres.sh 2", "sh postgres.sh prepare", refuses_root=True, options=("--shm",)),
+    Program("postgres-buffers", "sh postgres.sh buffers", "sh postgres.sh prepare", refuses_root=True),
+    Program("shared-memory", f"{PYTHON} shared.py named 300", options=("--shm",)),
 ]

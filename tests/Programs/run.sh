@@ -22,14 +22,16 @@ place=$2 silos=()
 trap '{ kill -9 "${silos[@]}" || true; wait; } 2> /dev/null' EXIT
 ip link set lo up
 
-# PostgreSQL refuses root. Its user gets RUM and a copy of the device in this namespace only.
+# PostgreSQL refuses root. Its user gets RUM and copies of the devices in this namespace only.
 umask 022
 chmod 755 "$place"
 mount --mkdir --bind -o ro out "$place/out"
 mount --mkdir -t tmpfs -o mode=755 none "$place/private"
-cp -a /dev/userfaultfd "$place/private"
-chown nobody "$place/private/userfaultfd"
-mount --bind "$place/private/userfaultfd" /dev/userfaultfd
+for device in userfaultfd fuse; do
+    cp -a /dev/$device "$place/private"
+    chown nobody "$place/private/$device"
+    mount --bind "$place/private/$device" /dev/$device
+done
 mount -t tmpfs none /dev/shm
 
 unset "${!RUM_@}"

@@ -4,9 +4,6 @@
 
 #include "protocol.h"
 
-/* The descriptor under which a new pager finds its listening socket. */
-enum { LISTENER = 3 };
-
 /* Connects to the pager for this job and user, and starts it if there is none. */
 int connection_open(void);
 

@@ -16,6 +16,7 @@
 #include "overcommit.h"
 #include "program_code.h"
 #include "settings.h"
+#include "shared_memory.h"
 #include "unpaged.h"
 
 /* The pager keeps a reserve for less than this. */
@@ -99,7 +100,7 @@ static long change(long number, long a, long b, long c, long d, long e)
     return result;
 }
 
-long mappings_mmap(void *address, size_t length, int protection, int flags, int file, off_t offset, void *caller)
+static long map(void *address, size_t length, int protection, int flags, int file, off_t offset, void *caller)
 {
     if ((flags & (MAP_TYPE | MAP_ANONYMOUS)) == MAP_PRIVATE && anonymous_file(file)) flags |= MAP_ANONYMOUS;
     int anonymous = (flags & (MAP_TYPE | MAP_ANONYMOUS)) == (MAP_PRIVATE | MAP_ANONYMOUS);
@@ -123,6 +124,15 @@ long mappings_mmap(void *address, size_t length, int protection, int flags, int 
             KERNEL(madvise, start, length, MADV_POPULATE_WRITE);
     }
     return overcommit_explain(start);
+}
+
+long mappings_mmap(void *address, size_t length, int protection, int flags, int file, off_t offset, void *caller)
+{
+    long shared = shared_memory_file(length, protection, flags);
+    if (shared < 0) return map(address, length, protection, flags, file, offset, caller);
+    long start = map(address, length, protection, flags & ~(MAP_ANONYMOUS | MAP_POPULATE), (int)shared, 0, caller);
+    KERNEL(close, shared);
+    return start;
 }
 
 long mappings_munmap(void *address, size_t length)

@@ -5,16 +5,18 @@
 
 #include "kernel.h"
 
-/* A line of /proc/PID/maps: START-END PERMISSIONS OFFSET DEVICE INODE NAME */
-enum { START, END, INODE = 5 };
+/* A line of /proc/PID/maps: START-END PERMISSIONS OFFSET MAJOR:MINOR INODE NAME */
+enum { START, END, PERMISSIONS, MAJOR = 4, INODE = 6 };
 
 /* Returns the field of the next letter. */
 static int add_letter(struct mapping *mapping, int field, char letter)
 {
-    if (letter == (field == START ? '-' : ' ')) return field + 1;
+    if (letter == (field == START ? '-' : field == MAJOR ? ':' : ' ')) return field + 1;
     uintptr_t digit = (uintptr_t)(letter >= 'a' ? letter - 'a' + 10 : letter - '0');
     if (field == START) mapping->start = mapping->start * 16 + digit;
     if (field == END) mapping->end = mapping->end * 16 + digit;
+    if (field == PERMISSIONS) mapping->is_shared = letter == 's';
+    if (field == MAJOR) mapping->major = mapping->major * 16 + digit;
     if (field == INODE) mapping->inode = mapping->inode * 10 + digit;
     return field;
 }

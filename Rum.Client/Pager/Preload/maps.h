@@ -7,6 +7,8 @@
 struct mapping {
     uintptr_t start, end;
     uint64_t inode; /* 0: it has no file */
+    uint64_t major; /* of the file's device; 0 for a file system without one, such as tmpfs */
+    int is_shared;
 };
 
 /* Visits them in ascending order, until the visitor returns something other than 0. Returns that, or 0. */

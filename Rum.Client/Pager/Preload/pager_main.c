@@ -14,7 +14,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "connection.h"
+#include "helper.h"
+#include "protocol.h"
 #include "starter.h"
 
 static void *open_library(void)

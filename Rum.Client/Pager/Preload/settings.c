@@ -102,8 +102,9 @@ static int copy_environment(char **environment, const char *path)
     *copy++ = name_job(environment);
     for (char **variable = environment; *variable != NULL; variable++) {
         if (starts_with(*variable, "LD_PRELOAD=") || starts_with(*variable, JOB_PREFIX)) continue;
-        /* The pager is compiled .NET, and these are meant for the job's programs. */
-        if (starts_with(*variable, "DOTNET_") || starts_with(*variable, "COMPlus_")) continue;
+        /* The job's helpers are .NET too, and these are meant for its programs. */
+        if (starts_with(*variable, "COMPlus_")) continue;
+        if (starts_with(*variable, "DOTNET_") && !starts_with(*variable, "DOTNET_ROOT=")) continue;
         *copy++ = text;
         text = copy_variable(text, *variable) + 1;
     }
@@ -130,6 +131,7 @@ const char *settings_read(char **environment, const char *program, const char *p
     settings.summarizes = settings.statistics || (report != NULL && *report != 0);
     settings.requires = is_set("RUM_RUN_REQUIRE", "on");
     settings.copies = is_set("RUM_PAGER", "copy");
+    settings.has_shm = is_set("RUM_RUN_SHM", "on");
     cpus_remember();
     read_sizes();
     if (path == NULL || !copy_environment(environment, path))

@@ -15,6 +15,7 @@ extern struct settings {
     int redirects;      /* system calls in the code of the program or of musl are redirected */
     int evicts_early;   /* RUM_CACHE or RUM_RUN_MAX_STALL: pages may leave although they fit */
     int copies;         /* RUM_PAGER=copy */
+    int has_shm;        /* RUM_RUN_SHM: /dev/shm is the job's own, unless that has failed */
     int statistics;     /* print them on exit */
     int summarizes;     /* that, or write a report */
     int requires;       /* exit if there is no remote memory */
@@ -25,7 +26,7 @@ extern struct settings {
     char name[32];      /* of the program */
     const char *job;    /* names the pager's socket */
     const char *path;   /* of this library */
-    char **environment; /* for the pager */
+    char **environment; /* for the job's helpers */
 } settings;
 
 /* program: its first argument. path: of this library. Returns NULL, or why nothing can be paged. */

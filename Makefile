@@ -25,7 +25,7 @@ export DOTNET_NOLOGO := 1
 # eng/install.sh puts Node.js there if the machine has none that is new enough.
 export PATH := $(CURDIR)/artifacts/node/bin:$(PATH)
 
-.PHONY: all install packages dist deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-dpdk demo-programs demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans sim chaos fuzz dpdk-soak bench bench-cache bench-estimate format lint api clean help install-packages
+.PHONY: all install packages dist deb try-deb image try-image try-monitoring try-manifests test-kubernetes helm dotnet native apps benches demo demo-dpdk demo-programs demo-kvs demo-s3 demo-power-cut demo-lua test test-long soak test-orleans sim chaos fuzz dpdk-soak bench bench-cache bench-estimate bench-mount format lint api clean help install-packages
 .DEFAULT_GOAL := all
 
 # INSTALL=no: say what would be installed, and do nothing else.
@@ -232,6 +232,9 @@ bench-cache: all ## Compare the cache policy with LRU, S3-FIFO and the optimum o
 
 bench-estimate: all ## Run programs with the limits that rum run --stats suggests; PROGRAMS="graph sort" REPEATS=3
 	$(if $(ONLY_LIST),@:,@eng/install.sh programs && eng/bench-estimate.sh)
+
+bench-mount: all ## Compare rum mount with a scan, s3fs and rclone (as root); FIGURES="speed scale memory" REPEATS=3
+	$(if $(ONLY_LIST),@:,@eng/install.sh mount && bench/Mount/run.sh)
 
 format: ## Format the C# code
 	dotnet tool restore && dotnet csharpier format .

@@ -38,7 +38,7 @@ Section: net
 Priority: optional
 Depends: libc6 (>= $glibc), libssl3t64 | libssl3, libstdc++6, zlib1g, adduser
 Static-Built-Using: $(dpkg-query -W -f='${source:Package} (= ${source:Version}), ' libsodium-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev | sed 's/, $//')
-Recommends: aspnetcore-runtime-11.0$(eng/dpdk-packages.sh | sed 's/^/,/; s/,/, /g')
+Recommends: aspnetcore-runtime-11.0, fuse3$(eng/dpdk-packages.sh | sed 's/^/,/; s/,/, /g')
 Installed-Size: $(du -sk "$stage" | cut -f1)
 Description: remote memory for programs
  Memory servers (silos) store pages that programs allocate through librum.so

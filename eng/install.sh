@@ -1,13 +1,14 @@
 #!/bin/bash
 # Installs the Debian packages that the build needs and that are absent. INSTALL=no only lists them, as does a system without apt.
-# usage: eng/install.sh [bench] [deb] [disk] [dpdk] [helm] [image] [jobs] [kubernetes] [kvs] [lint] [lua] [monitoring] [network] [packages] [pci] [programs] [queues] [real-programs] [s3] [s3-peer] [systems] [tests]   also what these use where it is there; that it can't be had is no error
+# usage: eng/install.sh [bench] [deb] [disk] [dpdk] [helm] [image] [jobs] [kubernetes] [kvs] [lint] [lua] [monitoring] [mount] [network] [packages] [pci] [programs] [queues] [real-programs] [s3] [s3-peer] [systems] [tests]   also what these use where it is there; that it can't be had is no error
 set -euo pipefail
 
 # gcc, libc6-dev: the linker step of librum.so and the C programs; g++: the C++ tests; zlib1g-dev: the AOT runtime links libz.
 # ca-certificates: NuGet talks TLS; libicu: the SDK doesn't start without it.
 # libsodium-dev: X25519 and SHA-256, linked statically. libssl-dev: the cipher of rum swap. libsqlite3-dev: the VFS's headers.
 # liblua5.1-0-dev, lua-cjson-dev, lua-bitop-dev: the scripts of rum-kvs, linked statically.
-PACKAGES=(gcc g++ libc6-dev zlib1g-dev libsodium-dev libssl-dev libsqlite3-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev make pkg-config ca-certificates libicu)
+# fuse3: the library and the helper of rum mount.
+PACKAGES=(gcc g++ libc6-dev zlib1g-dev libsodium-dev libssl-dev libsqlite3-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev make pkg-config ca-certificates libicu fuse3)
 
 # What rum-bench compares RUM with; what checks the types of the web page's script, its browser, what the tests of Orleans' clustering start, and
 # DPDK with what makes its virtual wires.
@@ -23,6 +24,7 @@ for group in "$@"; do
         image) OPTIONAL+=(mmdebstrap umoci runc jq) ;;
         kvs) OPTIONAL+=(redis-tools) ;;
         jobs) OPTIONAL+=(e2fsprogs systemd slurmd slurmctld slurm-client numactl python3 golang-go) ;;
+        mount) OPTIONAL+=(iproute2 python3 s3fs rclone) ;;
         network) OPTIONAL+=(iproute2 iperf3 jq) ;;
         packages) OPTIONAL+=(curl) ;;
         pci) OPTIONAL+=(qemu-system-x86 busybox-static cpio kmod iproute2 pciutils curl jq) ;;
@@ -36,8 +38,8 @@ for group in "$@"; do
         lint) OPTIONAL+=(shellcheck clang-tidy flake8 jq liblua5.4-dev) ;;
         lua) OPTIONAL+=(lua5.4 liblua5.4-dev) ;;
         monitoring) OPTIONAL+=(prometheus jq curl) ;;
-        tests) OPTIONAL+=(default-jdk-headless golang-go fp-compiler musl-tools sqlite3 lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 chromium-headless-shell redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio git python3-cryptography-vectors faketime) ;;
-        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, dpdk, helm, image, jobs, kubernetes, kvs, lint, lua, monitoring, network, packages, pci, power-cut, programs, queues, real-programs, s3, s3-peer, systems, tests" >&2; exit 2 ;;
+        tests) OPTIONAL+=(default-jdk-headless golang-go fp-compiler musl-tools sqlite3 lua5.4 liblua5.4-dev xz-utils python3 s3cmd awscli python3-boto3 chromium-headless-shell redis-server postgresql libdpdk-dev dpdk iproute2 ethtool nftables python3-redis redis-tools prometheus-redis-exporter curl libnbd-bin qemu-utils fio git python3-cryptography-vectors faketime rsync python3-numpy) ;;
+        *) echo "eng/install.sh: unknown group \"$group\"; the groups are bench, deb, disk, dpdk, helm, image, jobs, kubernetes, kvs, lint, lua, monitoring, mount, network, packages, pci, power-cut, programs, queues, real-programs, s3, s3-peer, systems, tests" >&2; exit 2 ;;
     esac
 done
 

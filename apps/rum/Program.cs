@@ -1,1 +1,5 @@
-return await Rum.Cli.RumCommand.RunAsync(args);
+using Rum.Mount;
+
+return args is [MountServer.Option, var kind, .. var words]
+    ? MountServer.Run(kind, words)
+    : await Rum.Cli.RumCommand.RunAsync(args);

@@ -21,6 +21,7 @@ internal static class RumCommand
 
           rum silo run --dev          start a local silo (memory server) for development
           rum run -- PROGRAM ...      run an unmodified program on remote memory
+          rum mount NAME PATH         mount a directory that is stored on the silos
           rum demo                    run a program on more memory than its cache holds
           rum status                  show the cluster's silos, capacity and problems
           rum segment list            list the allocated segments
@@ -55,6 +56,9 @@ internal static class RumCommand
             GrantCommands.BuildList(),
             SnapshotCommands.Build(),
             FileCommands.Build(),
+            MountCommands.BuildMount(),
+            MountCommands.BuildUnmount(),
+            PublishCommand.Build(),
             MapCommands.Build(),
             RunCommand.Build(),
             DiskCommands.Build(),

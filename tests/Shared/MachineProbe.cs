@@ -17,7 +17,16 @@ internal static unsafe partial class MachineProbe
 
     public static bool Dpdk => s_dpdk.Value;
 
+    /// <summary>A container may have the device, and still not let root mount.</summary>
+    public static bool Fuse =>
+        open("/dev/fuse", 2 | CloseOnExec) is >= 0 and int device
+        && close(device) == 0
+        && (!Environment.IsPrivilegedProcess || MayMount());
+
     public static (bool Permitted, bool InKernel, bool Moves) Userfaultfd { get; } = OpenUserfaultfd();
+
+    private static bool MayMount() =>
+        Process.RunAndCaptureText("unshare", ["--mount", "true"]).ExitStatus.ExitCode == 0;
 
     private static (bool, bool, bool) OpenUserfaultfd()
     {

@@ -41,6 +41,12 @@ internal static class Needs
     public static void FaultsInSystemCalls() =>
         Assert.SkipUnless(MachineProbe.Userfaultfd.InKernel, "userfaultfd is not permitted for system calls");
 
+    public static void Fuse()
+    {
+        Assert.SkipUnless(MachineProbe.Fuse, "this machine does not permit FUSE");
+        Program("fusermount3");
+    }
+
     public static void PageMoves()
     {
         Userfaultfd();

@@ -74,6 +74,7 @@ internal static class RunCommand
         {
             Description = "Leave .NET, Java and Node.js their default heap limits, which follow local memory",
         };
+        var shm = new Option<bool>("--shm") { Description = "Give the job a /dev/shm of its own, on the silos" };
         var program = new Argument<string[]>("program")
         {
             Description = "The program and its arguments, after --",
@@ -103,6 +104,7 @@ internal static class RunCommand
             require,
             alone,
             ownHeaps,
+            shm,
             program,
         };
         program.Validators.Add(result =>
@@ -143,6 +145,7 @@ internal static class RunCommand
                     ["RUM_RUN_STATS"] = Switch(parsed, stats),
                     ["RUM_RUN_REPORT"] = CreateReport(parsed.GetValue(report)),
                     ["RUM_RUN_REQUIRE"] = Switch(parsed, require),
+                    ["RUM_RUN_SHM"] = Switch(parsed, shm),
                     ["RUM_RUN_WAIT"] = Environment.GetEnvironmentVariable("RUM_RUN_WAIT") ?? "on",
                     ["RUM_RUN_CHILDREN"] = parsed.GetValue(alone) ? "off" : null,
                     ["RUM_RUN_HEAP_SIZING"] = parsed.GetValue(ownHeaps) ? "off" : null,

@@ -47,18 +47,24 @@ internal static class FileCommands
         };
         var to = new Argument<string>("to") { Description = "rum:DIRECTORY[/FILE], or a local file or directory" };
         var force = new Option<bool>("--force") { Description = "Replace the destination if it exists" };
+        var recursive = new Option<bool>("--recursive", "-r")
+        {
+            Description = "Copy the contents of one directory into another",
+        };
         Option<string?> directory = DirectoryOption();
         var cluster = new ClusterOptions();
         var command = new ExampleCommand(
             "cp",
-            "Copy a file to or from the silos. A database takes its journal along; close it first",
+            "Copy a file or a tree to or from the silos. A database takes its journal along; close it first",
             "rum file cp app.db rum:app",
+            "rum file cp -r ./photos rum:archive/photos",
             "rum file cp rum:app/app.db backup.db"
         )
         {
             from,
             to,
             force,
+            recursive,
             directory,
             cluster.Machines,
         };
@@ -73,6 +79,10 @@ internal static class FileCommands
             (string source, string target) = (parsed.GetRequiredValue(from), parsed.GetRequiredValue(to));
             var copier = new FileCopier(client, progress, parsed.GetValue(force), stop);
             string? place = parsed.GetValue(directory);
+            if (parsed.GetValue(recursive))
+                return RemotePath.IsRemote(target)
+                    ? Task.Run(() => copier.CopyTreeIn(source, RemotePath.ParseFolder(target, place)), stop)
+                    : Task.Run(() => copier.CopyTreeOut(RemotePath.ParseFolder(source, place), target), stop);
             if (RemotePath.IsRemote(target))
                 return copier.CopyInAsync(
                     source,

@@ -21,6 +21,11 @@ internal sealed class FileCopier(RumClient client, ByteProgress progress, bool r
     {
         await using FileStream main = OpenLocal(from);
         await using RumDirectory directory = await client.OpenDirectoryAsync(to.Directory, cancellationToken: stop);
+        if (!to.IsLiteral && to.File.Contains('/') && !Has(directory, to.File))
+        {
+            using FileTree tree = FileTree.Open(to.Directory, RumAccess.Write);
+            to.Enter(tree, ..^1, creates: true).Dispose();
+        }
         if (!replaces && Has(directory, to.File))
             throw Exists(to.ToString());
         int read = await main.ReadAtLeastAsync(_buffer.AsMemory(0, Layout.PageSize), Layout.PageSize, false, stop);
@@ -84,7 +89,7 @@ internal sealed class FileCopier(RumClient client, ByteProgress progress, bool r
                 targets[^1].Sync();
             }
             if (directory.LastToken() != token)
-                throw new IOException($"the directory '{from.Directory}' was written during the copy; copy it again");
+                throw WrittenMeanwhile(from);
             foreach (string log in logs)
                 File.Delete(to + log);
             targets.ForEach(static it => it.Commit());
@@ -93,6 +98,28 @@ internal sealed class FileCopier(RumClient client, ByteProgress progress, bool r
         {
             targets.ForEach(static it => it.Dispose());
         }
+    }
+
+    /// <summary>Copies a local directory's contents into a folder.</summary>
+    public void CopyTreeIn(string from, RemotePath to)
+    {
+        LocalEntry source = LocalEntry.Scan(from);
+        if (!source.IsFolder)
+            throw new IOException($"{from} is not a directory; copy it without -r");
+        using FileTree tree = FileTree.Open(to.Directory, RumAccess.Write);
+        using FileNode folder = to.Enter(tree, .., creates: true);
+        new TreeUpload(replaces ? UploadMode.Replace : UploadMode.Add, progress, stop).Run(source, folder);
+    }
+
+    /// <summary>Copies a folder's contents into a local directory.</summary>
+    public void CopyTreeOut(RemotePath from, string to)
+    {
+        using FileTree tree = FileTree.Open(from.Directory, RumAccess.Read);
+        long token = tree.LastToken();
+        using FileNode folder = from.Enter(tree, .., creates: false);
+        new TreeDownload(replaces, progress, stop).Run(folder, to);
+        if (tree.LastToken() != token)
+            throw WrittenMeanwhile(from);
     }
 
     /// <summary>Writes a file to standard output, also while it is being written.</summary>
@@ -135,8 +162,11 @@ internal sealed class FileCopier(RumClient client, ByteProgress progress, bool r
 
     private static IOException Exists(string name) => new($"{name} exists; add --force to replace it");
 
+    private static IOException WrittenMeanwhile(RemotePath path) =>
+        new($"the directory '{path.Directory}' was written during the copy; copy it again");
+
     private static FileStream OpenLocal(string path) =>
-        Directory.Exists(path) ? throw new IOException($"{path} is a directory; copy its files one by one")
+        Directory.Exists(path) ? throw new IOException($"{path} is a directory; add -r to copy it")
         : path == "-" ? new(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read, 0)
         : new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
 

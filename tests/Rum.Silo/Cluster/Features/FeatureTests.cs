@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Amazon.S3;
 using Rum.Cluster.Tests.Documents;
+using Rum.Cluster.Tests.Mounts;
 using Rum.Cluster.Tests.Programs;
 
 namespace Rum.Cluster.Tests.Features;
@@ -70,6 +71,24 @@ public sealed class FeatureTests : IClassFixture<UserCluster>, IDisposable
             await _cluster.TenantAsync("job")
         );
         Assert.Matches(@"evictions +[1-9]", statistics);
+    }
+
+    [Fact]
+    public async Task A_mounted_directory_is_published_and_followed()
+    {
+        await using MountRig rig = await MountRig.StartAsync(_cluster, "mount");
+        string read = await rig.RunAsync(
+            """
+            rum mount scratch work
+            mkdir work/model
+            echo 42 > work/model/weights
+            rum publish model work/model > /dev/null
+            rum umount work
+            rum mount --follow model followed
+            cat followed/current/weights
+            """
+        );
+        Assert.Equal("42", read);
     }
 
     [Fact]

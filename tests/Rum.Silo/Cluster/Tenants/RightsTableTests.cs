@@ -14,7 +14,17 @@ namespace Rum.Cluster.Tests.Tenants;
 public sealed class RightsTableTests : IDisposable
 {
     // Their calls have rows of their own.
-    private static readonly string[] s_programs = ["run", "demo", "bench", "disk serve", "disk accept", "swap on"];
+    private static readonly string[] s_programs =
+    [
+        "run",
+        "demo",
+        "bench",
+        "mount",
+        "publish",
+        "disk serve",
+        "disk accept",
+        "swap on",
+    ];
 
     // In the order in which they run. The operator's changes are harmless. @ stands before a name of lab's, of which
     // the tenant and the operator each have their own to change; % is the test's directory, and # a session.

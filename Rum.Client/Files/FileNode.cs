@@ -90,8 +90,7 @@ internal readonly unsafe record struct FileNode(nint Handle) : IDisposable
         ThrowOnFailure(LibRum.rum_file_discard(Handle, (ulong)offset, (ulong)length));
 
     /// <summary>Stores its length, and its times if asked.</summary>
-    public void Flush(bool withStamps) =>
-        ThrowOnFailure(withStamps ? LibRum.rum_client_node_flush(Handle) : LibRum.rum_file_flush(Handle));
+    public void Flush(bool withStamps) => ThrowOnFailure(LibRum.rum_client_node_flush(Handle, withStamps ? 1 : 0));
 
     /// <summary>The same when no write will follow soon. It frees what a failed write has left.</summary>
     public void Tidy() => ThrowOnFailure(LibRum.rum_client_node_tidy(Handle));

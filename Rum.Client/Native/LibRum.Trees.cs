@@ -58,7 +58,7 @@ internal static unsafe partial class LibRum
     internal static partial int rum_client_node_set(nint node, FileChanges what, FileFacts* to);
 
     [LibraryImport(Library)]
-    internal static partial int rum_client_node_flush(nint node);
+    internal static partial int rum_client_node_flush(nint node, int withStamps);
 
     [LibraryImport(Library)]
     internal static partial int rum_client_node_tidy(nint node);

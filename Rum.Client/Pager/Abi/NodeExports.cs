@@ -15,9 +15,14 @@ internal static unsafe class NodeExports
 {
     private static readonly Lock Holding = new();
 
+    /// <summary>A reader's tree is then as it is now, and stays so until the next such call.</summary>
     [UnmanagedCallersOnly(EntryPoint = "rum_client_node_root")]
     private static int Root(nint directory, FileFacts* facts) =>
-        Try(files => *facts = Hold(files, Open(files, Directories[directory].Root)));
+        Try(files =>
+        {
+            files.Changes.Refresh(Directories[directory]);
+            *facts = Hold(files, Open(files, Directories[directory].Root));
+        });
 
     /// <summary>The handle is 0 if there is no such entry.</summary>
     [UnmanagedCallersOnly(EntryPoint = "rum_client_node_lookup")]
@@ -54,9 +59,14 @@ internal static unsafe class NodeExports
     private static int Set(nint node, FileChanges what, FileFacts* to) =>
         Try(files => files.Changes.Set(OpenFiles[node], what, *to));
 
-    /// <summary>Stores its length and stamps.</summary>
+    /// <summary>Stores its length and name, and perhaps its stamps.</summary>
     [UnmanagedCallersOnly(EntryPoint = "rum_client_node_flush")]
-    private static int Flush(nint node) => Try(files => files.Changes.Flush(OpenFiles[node], withStamps: true));
+    private static int Flush(nint node, int withStamps) =>
+        Try(files =>
+        {
+            DirectoryNames.Settle(OpenFiles[node].Directory);
+            files.Changes.Flush(OpenFiles[node], withStamps != 0);
+        });
 
     /// <inheritdoc cref="DirectoryChanges.Tidy"/>
     [UnmanagedCallersOnly(EntryPoint = "rum_client_node_tidy")]

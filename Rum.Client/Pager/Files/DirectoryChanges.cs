@@ -28,7 +28,6 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
         long version;
         lock (calls.Gate)
         {
-            // The slot of a deleted file may be another's by now.
             if (!file.Directory.Writable || file.State == FileState.Deleted)
                 return;
             FileTable table = file.Directory.Table;
@@ -139,8 +138,7 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
         Take(file);
         try
         {
-            if (file.State == FileState.Deleted)
-                throw new CallException(RumError.NotFound, file.Directory.Describe(PageStatus.Gone, file, 0));
+            RequireLive(file);
             lock (calls.Gate)
                 file.Stamp(contents: true);
             if (length >= file.Length)
@@ -179,6 +177,7 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
         Take(file);
         try
         {
+            RequireLive(file);
             Clear(file, offset, end - offset);
             FileRun[] runs = [];
             Change(file, () => runs = file.Runs.TakeOff(first, last));
@@ -203,6 +202,9 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
                 RumError.OutOfMemory,
                 $"{directory.Title} is full: it has {table.Count:N0} files. Delete some, or use another directory."
             );
+        _ = calls.Do(FileAction.Reserve, directory.Pages, (long)pages << Layout.PageShift, Layout.PageSize).Result;
+        lock (calls.Gate)
+            table.WriteHeader(pages);
         Store(table.Tree.Root);
         lock (calls.Gate)
             table.Lengthen(pages);
@@ -212,6 +214,13 @@ internal sealed unsafe partial class DirectoryChanges(IFileCalls calls)
     {
         if (!file.Directory.Writable)
             throw new CallException(RumError.ReadOnly, $"the directory '{file.Directory.Name}' is open read-only.");
+    }
+
+    // The slot and the runs of a deleted file may be another's by now.
+    private static void RequireLive(FileRecord file)
+    {
+        if (file.State == FileState.Deleted)
+            throw new CallException(RumError.NotFound, file.Directory.Describe(PageStatus.Gone, file, 0));
     }
 
     private static bool IsTidy(FileRecord file) =>

@@ -15,6 +15,9 @@ internal sealed class DirectoryNames(IFileCalls calls, DirectoryChanges changes,
     {
         NameTree tree = directory.Table.Tree;
         changes.Refresh(directory);
+        // A reader can miss a name that a rename has replaced while the table was read.
+        if (directory.MayChange && Find(directory, path) is null)
+            changes.Refresh(directory);
         if (OpenExisting() is var file && (file is not null || !create))
             return file;
         if (!directory.Writable)
@@ -33,7 +36,7 @@ internal sealed class DirectoryNames(IFileCalls calls, DirectoryChanges changes,
         FileRecord? OpenExisting()
         {
             lock (calls.Gate)
-                return Hold(Regular(tree.Find(path))?.File);
+                return Hold(Find(directory, path)?.File);
         }
     }
 
@@ -43,12 +46,11 @@ internal sealed class DirectoryNames(IFileCalls calls, DirectoryChanges changes,
         FileRecord? entry;
         using (directory.Naming.EnterScope())
         {
-            lock (calls.Gate)
-                entry = Regular(directory.Table.Tree.Find(path));
-            if (entry is null)
+            if ((entry = Find(directory, path)) is null)
                 return false;
             using Lock.Scope turn = Begin(entry);
             Unlink(entry);
+            Finish(directory);
         }
         Collect(entry, evenIfOpen: true);
         return true;
@@ -116,6 +118,19 @@ internal sealed class DirectoryNames(IFileCalls calls, DirectoryChanges changes,
             Move(entry, to, newName, replaced);
         }
         Collect(replaced, evenIfOpen: false);
+    }
+
+    /// <summary>Stores a change of names that has timed out.</summary>
+    public static void Settle(RemoteDirectory directory)
+    {
+        if (directory.NamingSteps.Count > 0)
+            Begin(directory.Root).Dispose();
+    }
+
+    private FileRecord? Find(RemoteDirectory directory, string path)
+    {
+        lock (calls.Gate)
+            return Regular(directory.Table.Tree.Find(path));
     }
 
     private static FileRecord? Hold(FileRecord? file)
@@ -187,6 +202,16 @@ internal sealed class DirectoryNames(IFileCalls calls, DirectoryChanges changes,
             step();
     }
 
+    // The tree has changed, so the caller must not be told that it has not. The next change or flush stores the rest.
+    private static void FinishOrLeave(RemoteDirectory directory)
+    {
+        try
+        {
+            Finish(directory);
+        }
+        catch (CallException late) when (late.Error == RumError.Timeout) { }
+    }
+
     private FileRecord Create(FileRecord folder, string? name, uint mode, FileStamps owner, FileRecord? target)
     {
         RequireStorable(name ?? "");
@@ -247,7 +272,7 @@ internal sealed class DirectoryNames(IFileCalls calls, DirectoryChanges changes,
         folder.Directory.NamingSteps.Enqueue(() => changes.Store(entry));
         if (replaced is { Folder: not null })
             folder.Directory.NamingSteps.Enqueue(Unnaming(replaced));
-        Finish(folder.Directory);
+        FinishOrLeave(folder.Directory);
     }
 
     private void Unlink(FileRecord entry)
@@ -258,7 +283,7 @@ internal sealed class DirectoryNames(IFileCalls calls, DirectoryChanges changes,
             entry.Folder!.Stamp(contents: true);
         }
         entry.Directory.NamingSteps.Enqueue(Unnaming(entry));
-        Finish(entry.Directory);
+        FinishOrLeave(entry.Directory);
     }
 
     private Action Unnaming(FileRecord entry) =>

@@ -17,6 +17,9 @@ internal enum FileAction : byte
     /// <summary>A page of the table is to be on the silos.</summary>
     Commit,
 
+    /// <summary>A range that has its runs is to be within the segment.</summary>
+    Reserve,
+
     /// <summary>The caller wants the file for itself.</summary>
     Take,
 

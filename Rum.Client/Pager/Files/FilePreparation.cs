@@ -23,8 +23,15 @@ internal sealed unsafe class FilePreparation(
             case FileAction.TakeOver:
                 return BeginTakeOver(operation);
             case FileAction.Commit:
-                Require(operation, FileRecord.UnitsOf(operation.Page!.Page + 1));
                 operation.Prepared = true;
+                return FileTurn.Begun;
+            case FileAction.Reserve:
+                Require(operation, file.UnitsFor(operation.Offset, operation.Offset + operation.Length));
+                (operation.Page, operation.Next, operation.Prepared) = (
+                    file.Directory.Table.Header,
+                    operation.Length,
+                    true
+                );
                 return FileTurn.Begun;
             case FileAction.Take:
                 return Take(operation, file);
@@ -110,7 +117,7 @@ internal sealed unsafe class FilePreparation(
     public FileTurn Committed(FileOperation operation, TablePage page)
     {
         RemoteDirectory directory = operation.File.Directory;
-        if (operation.Action == FileAction.Write && operation.Units > 0)
+        if (operation.Units > 0)
             Place(operation, operation.File);
         if (operation.Units > directory.Units)
         {

@@ -197,6 +197,6 @@ internal sealed class FileRecord
     public static long PageEnd(long offset) => (offset + Layout.PageSize - 1) & -Layout.PageSize;
 
     /// <summary>Units that so many pages need.</summary>
-    public static uint UnitsOf(long pages) =>
+    private static uint UnitsOf(long pages) =>
         (uint)((pages + (1L << DirectoryFormat.UnitOrder) - 1) >> DirectoryFormat.UnitOrder);
 }

@@ -258,6 +258,7 @@ internal sealed partial class FileService : IDisposable
     {
         if (directory is { Writable: true, IsVolume: false, Closed: false })
         {
+            DirectoryNames.Settle(directory);
             FileRecord[] files;
             lock (_driver.Gate)
                 files = [.. directory.Table.Files, directory.Root];

@@ -64,21 +64,28 @@ internal sealed partial class FileTable
         ref MemoryMarshal.Cast<byte, FileEntry>(image)[(slot + PerPage) % PerPage];
 
     /// <summary>
-    /// Makes the header that of a longer table, and returns its pages; 0 if it cannot be longer. They may be used
-    /// (<see cref="Lengthen"/>) once the header is on the silos.
+    /// Takes the runs for a longer table, and returns its pages; 0 if it cannot be longer. They may be used
+    /// (<see cref="Lengthen"/>) once they are in the segment, and the header that says so is on the silos.
     /// </summary>
     public int PlanLonger()
     {
         const int Step = DirectoryFormat.TablePagesStep;
         int pages = (((_pages.Count / Step) + 1) * Step) - 1;
-        if (
-            pages > DirectoryFormat.TablePagesMax
-            || !TryTakeRuns(_directory.Pages, 0, (pages + 1L) << Layout.PageShift, out _)
-        )
-            return 0;
-        WriteHeader(pages);
-        return pages;
+        long end = (pages + 1L) << Layout.PageShift;
+        return pages <= DirectoryFormat.TablePagesMax && TryTakeRuns(_directory.Pages, 0, end, out _) ? pages : 0;
     }
+
+    public void WriteHeader(int pages) =>
+        MemoryMarshal.Write(
+            Header.Image,
+            new DirectoryHeader
+            {
+                Magic = DirectoryFormat.Magic,
+                Version = DirectoryFormat.Version,
+                Pages = (uint)pages,
+                Runs = _directory.Pages.Runs.Slots,
+            }
+        );
 
     /// <summary>Makes room for entries up to so many pages, which are of zeros on the silos.</summary>
     public void Lengthen(int pages)
@@ -172,9 +179,10 @@ internal sealed partial class FileTable
             long limit = _directory.BytesMax >> Layout.PageShift;
             if (!file.Runs.TryLower(at >> Layout.PageShift, limit, _space, out FileRun vacated))
                 return;
-            file.Version = file.MovedIn = Store(file);
+            // A run of the table that can move is in no header yet.
+            file.Version = file.MovedIn = file.IsTable ? 0 : Store(file);
             if (!vacated.IsNone)
-                _vacated.Add((vacated, PageOf(file), file.Version));
+                _vacated.Add((vacated, file.IsTable ? Header : PageOf(file), file.Version));
         }
     }
 
@@ -205,19 +213,4 @@ internal sealed partial class FileTable
     }
 
     private ref FileEntry EntryOf(FileRecord file) => ref EntryIn(PageOf(file).Image, file.Slot);
-
-    private void WriteHeader(int pages)
-    {
-        MemoryMarshal.Write(
-            Header.Image,
-            new DirectoryHeader
-            {
-                Magic = DirectoryFormat.Magic,
-                Version = DirectoryFormat.Version,
-                Pages = (uint)pages,
-                Runs = _directory.Pages.Runs.Slots,
-            }
-        );
-        Store(Tree.Root);
-    }
 }

@@ -4,18 +4,23 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "cpus.h"
 #include "kernel.h"
+#include "maps.h"
 #include "settings.h"
+#include "witness.h"
 
 enum { TRIES = 1000, STACK_BYTES = 4096, UNTRACED_VFORK = CLONE_VM | CLONE_VFORK | CLONE_UNTRACED };
 
 struct start {
     helper_function *become;
     int descriptor;
+    const char *hidden;
 };
 
 void helper_name(struct helper *helper, const char *prefix)
@@ -47,7 +52,16 @@ static int orphan(void *argument)
 {
     _Alignas(16) char stack[STACK_BYTES];
     struct start *start = argument;
+    if (start->hidden != NULL && (KERNEL(unshare, CLONE_NEWNS) != 0 || KERNEL(umount2, start->hidden, MNT_DETACH) != 0))
+        return 1;
     return kernel_clone(UNTRACED_VFORK, stack + sizeof stack, start->become, &start->descriptor) < 0;
+}
+
+static int drop_copy(const struct mapping *mapping, void *stack)
+{
+    if (mapping->inode == 0 && (uintptr_t)stack - mapping->start >= mapping->end - mapping->start)
+        KERNEL(madvise, mapping->start, mapping->end - mapping->start, MADV_DONTNEED);
+    return 0;
 }
 
 /* A process that adopts orphans, as a container's first does, needs a lasting child whose exit raises no signal. */
@@ -55,6 +69,7 @@ static int keep(void *start)
 {
     orphan(start);
     KERNEL(close_range, 0, ~0u, 0);
+    maps_visit(drop_copy, start);
     KERNEL(wait4, -1, NULL, __WALL, NULL);
     return 0;
 }
@@ -66,13 +81,16 @@ static int adopts_orphans(void)
     return adopts || KERNEL(getpid, 0) == 1;
 }
 
-void helper_start(helper_function *become, int descriptor)
+void helper_start(helper_function *become, int descriptor, const char *hidden)
 {
     _Alignas(16) char stack[2 * STACK_BYTES];
-    struct start start = {become, descriptor};
+    struct start start = {become, descriptor, hidden};
     long child = 0;
-    if (adopts_orphans()) kernel_clone(CLONE_UNTRACED, stack + sizeof stack, keep, &start);
-    else child = kernel_clone(UNTRACED_VFORK, stack + sizeof stack, orphan, &start);
+    if (adopts_orphans()) {
+        witness_pause();
+        kernel_clone(CLONE_UNTRACED, stack + sizeof stack, keep, &start);
+        witness_resume();
+    } else child = kernel_clone(UNTRACED_VFORK, stack + sizeof stack, orphan, &start);
     if (child > 0) KERNEL(wait4, child, NULL, __WALL, NULL);
 }
 
@@ -86,7 +104,7 @@ static int listen_and_start(struct helper *helper, helper_function *become)
     long result = KERNEL(bind, listener, &helper->address, helper->address_bytes);
     if (result == 0) result = KERNEL(listen, listener, SOMAXCONN);
     int socket = result == 0 ? helper_connect(helper) : (int)result;
-    if (socket >= 0) helper_start(become, listener);
+    if (socket >= 0) helper_start(become, listener, NULL);
     helper->was_started = socket >= 0;
     KERNEL(close, listener);
     return socket;

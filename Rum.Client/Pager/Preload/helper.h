@@ -29,8 +29,8 @@ int helper_connect(const struct helper *helper);
 /* Connects, and starts the helper if there is none. */
 int helper_open(struct helper *helper, helper_function *become);
 
-/* Starts a helper, which is no child for the program's wait to find. */
-void helper_start(helper_function *become, int descriptor);
+/* Starts a helper, which is no child for the program's wait to find. It does not keep the mount `hidden`, if any. */
+void helper_start(helper_function *become, int descriptor, const char *hidden);
 
 /* Leaves the program's terminal and descriptors, except for one that becomes LISTENER, and perhaps stderr. */
 void helper_detach(int descriptor, int keeps_stderr);

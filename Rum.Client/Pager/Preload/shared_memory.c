@@ -10,6 +10,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "growth.h"
@@ -53,12 +54,7 @@ static int become_server(int descriptor, char *kind)
 
 static int become_memory_server(void *listener) { return become_server(*(int *)listener, "memory"); }
 
-/* It leaves the job's namespace, so that the mount ends with the job's last process. */
-static int become_shm_server(void *device)
-{
-    if (KERNEL(unshare, CLONE_NEWNS) != 0 || KERNEL(umount2, Place, MNT_DETACH) != 0) return 1;
-    return become_server(*(int *)device, "shm");
-}
+static int become_shm_server(void *device) { return become_server(*(int *)device, "shm"); }
 
 static long receive_descriptor(int socket)
 {
@@ -154,13 +150,29 @@ static int map_to_itself(const char *path, uint64_t id)
 }
 
 /* An ordinary user can have a mount namespace only in a user namespace, where it keeps its ids. */
-static int enter_namespace(uint64_t user, uint64_t group)
+static int enter_namespace(void)
 {
+    uint64_t user = (uint64_t)KERNEL(geteuid, 0), group = (uint64_t)KERNEL(getegid, 0);
     if (KERNEL(unshare, CLONE_NEWNS) != 0
         && !(KERNEL(unshare, CLONE_NEWUSER | CLONE_NEWNS) == 0 && write_file("/proc/self/setgroups", "deny")
              && map_to_itself("/proc/self/uid_map", user) && map_to_itself("/proc/self/gid_map", group)))
         return 0;
     return KERNEL(mount, NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0;
+}
+
+static int try_in_child(void *unused)
+{
+    (void)unused;
+    return !enter_namespace();
+}
+
+/* A policy may permit a user namespace but not its ids, and there is no way back. */
+static int can_enter_namespace(void)
+{
+    _Alignas(16) char stack[PAGE];
+    int status = -1;
+    long child = kernel_clone(0, stack + sizeof stack, try_in_child, NULL);
+    return child > 0 && KERNEL(wait4, child, &status, __WALL, NULL) == child && status == 0;
 }
 
 const char *shared_memory_mount(void)
@@ -170,14 +182,16 @@ const char *shared_memory_mount(void)
     struct stat root;
     if (KERNEL(access, Device, R_OK | W_OK) != 0) return "this user cannot open /dev/fuse";
     if (!find_command()) return "bin/rum is not installed beside librum-preload.so";
-    if (!enter_namespace(user, group)) return "this user cannot create a mount namespace, or a user namespace for it";
+    if (!can_enter_namespace() || !enter_namespace())
+        return "this user cannot create a mount namespace, or a user namespace for it";
     /* Only the job's processes are in the namespace, and they may change their user. */
     char *end = stpcpy(options, "rootmode=40000,default_permissions,allow_other,user_id=");
     end = text_put_number(stpcpy(text_put_number(end, user), ",group_id="), group);
     long device = KERNEL(open, Device, O_RDWR | O_CLOEXEC);
     text_put_number(stpcpy(end, ",fd="), (uint64_t)device);
     long mounted = KERNEL(mount, "rum", Place, "fuse.rum", MS_NOSUID | MS_NODEV | MS_NOATIME, options);
-    if (mounted == 0) helper_start(become_shm_server, (int)device);
+    /* Without the server in the namespace, the mount ends with the job's last process. */
+    if (mounted == 0) helper_start(become_shm_server, (int)device, Place);
     KERNEL(close, device);
     if (mounted != 0) return "the kernel refuses to mount FUSE there";
     /* This waits until the server is ready, or has exited. */

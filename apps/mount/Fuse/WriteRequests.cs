@@ -130,20 +130,23 @@ internal static unsafe class WriteRequests
     [UnmanagedCallersOnly]
     private static void Write(nint request, ulong node, byte* data, nuint size, long offset, fuse_file_info* file)
     {
+        var from = new ReadOnlySpan<byte>(data, (int)size);
+        Opening opening = Opening.Of(file->fh)!;
+        LateWrite late = default;
         try
         {
-            var from = new ReadOnlySpan<byte>(data, (int)size);
-            Opening opening = Opening.Of(file->fh)!;
             if ((file->bits & fuse_file_info.WRITEPAGE) != 0)
                 opening.File.WriteBack(offset, from);
             else
-                opening.File.Write(opening, offset, from);
-            LibFuse.fuse_reply_write(request, size);
+                late = opening.File.Accept(opening, offset, from);
         }
         catch (Exception failure)
         {
             Fail(request, failure);
+            return;
         }
+        LibFuse.fuse_reply_write(request, size);
+        opening.File.Finish(late);
     }
 
     [UnmanagedCallersOnly]

@@ -32,7 +32,7 @@ internal sealed class WritableTree(FileTree tree, int buffers, TimeSpan timeout)
     public double CachedSeconds(ulong node) => IFileSystem.ForEver;
 
     public FileFacts? Lookup(ulong parent, string name) =>
-        NodeOf(parent).Lookup(name) is { } facts ? Find((ulong)facts.Handle)?.Describe() ?? facts : null;
+        NodeOf(parent).Lookup(name) is { } facts ? Describe((ulong)facts.Handle) : null;
 
     public void Forget(ulong node, long lookups)
     {
@@ -46,7 +46,7 @@ internal sealed class WritableTree(FileTree tree, int buffers, TimeSpan timeout)
                 damaged.KeptLookups += lookups;
                 if (NodeOf(node).Describe().Links > 0)
                     return;
-                lookups = damaged.KeptLookups;
+                (lookups, damaged.KeptLookups) = (damaged.KeptLookups, 0);
                 _written.Remove(node);
             }
         }
@@ -78,18 +78,20 @@ internal sealed class WritableTree(FileTree tree, int buffers, TimeSpan timeout)
         if (Opening.Of(opening) is not { File: var file } closed)
             return;
         Opening.Free(opening);
-        // A mapping may have been written back since the close.
+        lock (_written)
+            file.Openings--;
+        // A mapping may have been written back since the close, or a mode set.
         FileError.Try(() => file.Close(closed));
-        if (file.Openings == 1)
-            FileError.Try(file.ForgetFailedEnd);
+        long kept;
         lock (_written)
         {
-            if (--file.Openings > 0 || file.HasFailedRanges)
+            if (file.Openings > 0 || file.HasFailedRanges || Find(node) != file)
                 return;
             _written.Remove(node);
+            kept = file.KeptLookups;
         }
-        if (file.KeptLookups > 0)
-            NodeOf(node).Release(file.KeptLookups);
+        if (kept > 0)
+            NodeOf(node).Release(kept);
     }
 
     public int Read(ulong node, long offset, Span<byte> to) =>
@@ -136,9 +138,16 @@ internal sealed class WritableTree(FileTree tree, int buffers, TimeSpan timeout)
     /// </summary>
     public void Set(ulong node, FileChanges what, FileFacts to)
     {
-        WrittenFile? file = Find(node);
-        file?.Store();
-        NodeOf(node).Set(file is { Openings: > 0 } ? what | FileChanges.Lazily : what, to);
+        Find(node)?.Store();
+        lock (_written)
+        {
+            if (Find(node) is { Openings: > 0 })
+            {
+                NodeOf(node).Set(what | FileChanges.Lazily, to);
+                return;
+            }
+        }
+        NodeOf(node).Set(what, to);
     }
 
     public void SetLength(ulong node, long length)

@@ -4,9 +4,10 @@ using Rum.FastPath.Linux;
 namespace Rum.Mount;
 
 /// <summary>
-/// A file that is open for writing. Small writes that follow each other are gathered, and go to the silos together.
-/// Invariant: bytes that a program has stored are on the silos, in the buffer, in the kernel's cache as a changed page
-/// of a mapping, or in the failed ranges. So no read returns older ones. Any thread.
+/// A file that is open for writing. A write that continues the last one is answered before it is stored, and small ones
+/// are gathered. Invariant: bytes that a program has stored are on the silos or on their way there, in the buffer, in
+/// the kernel's cache as a changed page of a mapping, or in the failed ranges. So no read returns older ones. Any
+/// thread.
 /// </summary>
 /// <param name="timeout">How long a mapping's changes wait for capacity; zero for no limit.</param>
 internal sealed class WrittenFile(FileNode node, WriteBuffers buffers, TimeSpan timeout)
@@ -15,19 +16,18 @@ internal sealed class WrittenFile(FileNode node, WriteBuffers buffers, TimeSpan 
     public const long BytesMax = 1L << 55;
 
     private const int GatheredBytesMax = WriteBuffers.Bytes / 4;
+    private const int LateWritesMax = 3;
 
-    // A file without a name cannot be deleted to make room, and a process cannot exit while its write-back waits.
-    private static readonly TimeSpan s_unnamedTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
-
-    private readonly Lock _gate = new();
+    private readonly object _gate = new();
     private readonly FailedRanges _failed = new();
+    private readonly CapacityWait _capacity = new(node, timeout);
     private byte[]? _buffer; // has the bytes from _start to _next
     private long _start,
         _next,
-        _writtenNs,
-        _fullSinceMs;
-    private int _errno;
+        _writtenNs;
+    private int _lateWrites, // all before _next, so no two overlap
+        _draining,
+        _errno;
 
     /// <summary>Writes that failed after they had been accepted.</summary>
     public int Failures { get; private set; }
@@ -45,10 +45,10 @@ internal sealed class WrittenFile(FileNode node, WriteBuffers buffers, TimeSpan 
         lock (_gate)
         {
             FileFacts facts = node.Describe();
-            if (_buffer is null)
+            if (_buffer is null && _lateWrites == 0)
                 return facts;
+            facts.StoredBytes += Math.Max(0, _next - facts.Length);
             facts.Length = Math.Max(facts.Length, _next);
-            facts.StoredBytes = Math.Max(facts.StoredBytes, _next - _start + Layout.PageSize - 1);
             facts.Stamps.ModifiedNs = facts.Stamps.ChangedNs = _writtenNs;
             return facts;
         }
@@ -58,7 +58,7 @@ internal sealed class WrittenFile(FileNode node, WriteBuffers buffers, TimeSpan 
     {
         lock (_gate)
         {
-            if (offset + to.Length > _start)
+            if (_lateWrites > 0 || offset + to.Length > _start)
                 Drain();
         }
         int read = node.Read(offset, to);
@@ -66,36 +66,51 @@ internal sealed class WrittenFile(FileNode node, WriteBuffers buffers, TimeSpan 
             return _failed.Overlaps(offset, offset + read) ? throw new FileError(Errno.EIO) : read;
     }
 
-    /// <summary>For <c>write</c>, which can fail.</summary>
-    public void Write(Opening opening, long offset, ReadOnlySpan<byte> from)
+    /// <summary>For <c>write</c>, which can fail. The caller answers, and then calls <see cref="Finish"/>.</summary>
+    public LateWrite Accept(Opening opening, long offset, ReadOnlySpan<byte> from)
     {
         if (offset > BytesMax - from.Length)
             throw new FileError(Errno.EFBIG);
         lock (_gate)
         {
-            bool gathers = offset == _next && from.Length < GatheredBytesMax;
-            if (!gathers || _next - _start + from.Length > WriteBuffers.Bytes)
+            while (_lateWrites == LateWritesMax || _draining > 0)
+                Monitor.Wait(_gate);
+            bool continues = offset == _next,
+                isSmall = from.Length < GatheredBytesMax;
+            if (!continues || (!isSmall && _buffer is not null))
                 Drain();
             ThrowIfFailed(opening);
-            if (gathers && _buffer is null && (_buffer = buffers.TryTake()) is not null)
-                _start = offset;
-            if (_buffer is null)
+            LateWrite late = default;
+            if (!continues)
                 WriteThrough(offset, from);
-            else
-                from.CopyTo(_buffer.AsSpan((int)(offset - _start)));
+            else if (!isSmall || !TryGather(from, ref late))
+                late = new(offset, from, null);
+            _lateWrites += late.Bytes.IsEmpty ? 0 : 1;
             (_next, _writtenNs) = (offset + from.Length, FileStamps.NsOf(DateTime.UtcNow));
+            return late;
         }
     }
 
-    /// <summary>
-    /// For the changes of a mapping, whose program cannot be told, and which the kernel drops either way.
-    /// </summary>
+    public void Finish(LateWrite late)
+    {
+        if (late.Bytes.IsEmpty)
+            return;
+        Send(late);
+        lock (_gate)
+        {
+            RestoreTime();
+            _lateWrites--;
+            Monitor.PulseAll(_gate);
+        }
+    }
+
+    /// <summary>For the changes of a mapping, whose program cannot be told. The kernel drops them either way.</summary>
     public void WriteBack(long offset, ReadOnlySpan<byte> from)
     {
         Store();
         try
         {
-            WriteWaiting(offset, from);
+            _capacity.Write(offset, from);
             lock (_gate)
                 _failed.Remove(offset, offset + from.Length);
         }
@@ -107,7 +122,7 @@ internal sealed class WrittenFile(FileNode node, WriteBuffers buffers, TimeSpan 
         }
     }
 
-    /// <summary>Sends what is gathered. A failure is reported to each opening at its next call.</summary>
+    /// <summary>Stores what was accepted. A failure is reported to each opening at its next call.</summary>
     public void Store()
     {
         lock (_gate)
@@ -119,37 +134,32 @@ internal sealed class WrittenFile(FileNode node, WriteBuffers buffers, TimeSpan 
     {
         lock (_gate)
         {
-            int before = Failures;
+            opening ??= new(this);
             Drain();
             node.Flush(withStamps);
-            ThrowIfFailed(opening ?? new(this) { FailuresSeen = before });
+            ThrowIfFailed(opening);
         }
     }
 
-    /// <summary>Stores all, for <c>close</c>.</summary>
+    /// <summary>
+    /// Stores all, for <c>close</c>. That may be of a copy of the descriptor in a child, which ignores the result, so a
+    /// failure is reported again.
+    /// </summary>
     public void Close(Opening opening)
     {
         lock (_gate)
         {
             Drain();
             node.Tidy();
-            ThrowIfFailed(opening);
+            if (opening.FailuresSeen != Failures)
+                throw new FileError(_errno);
         }
-    }
-
-    /// <summary>No program has it open for writing. Where appending has failed, the file is merely shorter.</summary>
-    public void ForgetFailedEnd()
-    {
-        lock (_gate)
-            _failed.Remove(node.Describe().Length, long.MaxValue);
     }
 
     public void SetLength(long length)
     {
         lock (_gate)
         {
-            if (_buffer is not null && length <= _start)
-                Empty();
             Drain();
             node.SetLength(length);
             _failed.Remove(length, long.MaxValue);
@@ -175,36 +185,71 @@ internal sealed class WrittenFile(FileNode node, WriteBuffers buffers, TimeSpan 
         throw new FileError(_errno);
     }
 
-    private void Drain()
+    // Invariant: the buffer has room for one more small write. False: there is no buffer.
+    private bool TryGather(ReadOnlySpan<byte> from, scoped ref LateWrite full)
     {
         if (_buffer is null)
-            return;
-        try
-        {
-            WriteThrough(_start, _buffer.AsSpan(0, (int)(_next - _start)));
-            node.Set(FileChanges.Modified | FileChanges.Lazily, new() { Stamps = FileStamps.At(_writtenNs) });
-        }
-        catch (RumException failure)
-        {
-            _failed.Add(_start, _next);
-            (_errno, _next) = (FileError.Report(failure), 0);
-            Failures++;
-        }
-        Empty();
+            (_buffer, _start) = (buffers.TryTake(), _next);
+        if (_buffer is null)
+            return false;
+        from.CopyTo(_buffer.AsSpan((int)(_next - _start)));
+        _next += from.Length;
+        if (_next - _start > WriteBuffers.Bytes - GatheredBytesMax)
+            full = TakeBuffer();
+        return true;
     }
 
-    private void Empty()
+    private LateWrite TakeBuffer()
     {
-        buffers.Give(_buffer!);
+        byte[] buffer = _buffer!;
         _buffer = null;
+        return new(_start, buffer.AsSpan(0, (int)(_next - _start)), buffer);
     }
+
+    // No write is accepted meanwhile, so that a stream of them cannot hold this up.
+    private void Drain()
+    {
+        _draining++;
+        while (_lateWrites > 0)
+            Monitor.Wait(_gate);
+        if (--_draining == 0)
+            Monitor.PulseAll(_gate);
+        if (_buffer is null)
+            return;
+        Send(TakeBuffer());
+        RestoreTime();
+    }
+
+    private void Send(LateWrite late)
+    {
+        try
+        {
+            WriteThrough(late.Offset, late.Bytes);
+        }
+        catch (Exception failure)
+        {
+            int errno = FileError.Report(failure);
+            lock (_gate)
+            {
+                _failed.Add(late.Offset, late.Offset + late.Bytes.Length);
+                (_errno, Failures) = (errno, Failures + 1);
+            }
+        }
+        if (late.Buffer is not null)
+            buffers.Give(late.Buffer);
+    }
+
+    // The library has noted when it got the bytes, but stat may have shown when they were accepted.
+    private void RestoreTime() =>
+        FileError.Try(() =>
+            node.Set(FileChanges.Modified | FileChanges.Lazily, new() { Stamps = FileStamps.At(_writtenNs) })
+        );
 
     private void WriteThrough(long offset, ReadOnlySpan<byte> from)
     {
         try
         {
             node.Write(offset, from);
-            _failed.Remove(offset, offset + from.Length);
         }
         catch (OutOfRemoteMemoryException)
         {
@@ -212,31 +257,7 @@ internal sealed class WrittenFile(FileNode node, WriteBuffers buffers, TimeSpan 
             node.Tidy();
             throw;
         }
-    }
-
-    private void WriteWaiting(long offset, ReadOnlySpan<byte> from)
-    {
-        for (bool hasWaited = false; ; hasWaited = true)
-        {
-            try
-            {
-                node.Write(offset, from);
-                if (hasWaited)
-                    _fullSinceMs = 0;
-                return;
-            }
-            catch (OutOfRemoteMemoryException full)
-            {
-                Interlocked.CompareExchange(ref _fullSinceMs, Environment.TickCount64, 0);
-                TimeSpan limit =
-                    timeout > TimeSpan.Zero ? timeout
-                    : node.Describe().Links == 0 ? s_unnamedTimeout
-                    : TimeSpan.MaxValue;
-                if (_fullSinceMs is not 0 and long since && Environment.TickCount64 - since >= limit.TotalMilliseconds)
-                    throw;
-                MountLog.Warn($"the changes of a mapped file wait for capacity: {full.Message}");
-                Thread.Sleep(s_retryPause);
-            }
-        }
+        lock (_gate)
+            _failed.Remove(offset, offset + from.Length);
     }
 }

@@ -1,4 +1,5 @@
 using Rum.Cluster.Tests.Features;
+using Rum.Cluster.Tests.Released;
 
 namespace Rum.Cluster.Tests.Mounts;
 
@@ -116,12 +117,16 @@ public sealed class MountTests(UserCluster cluster) : IClassFixture<UserCluster>
             test "$(stat -c %s m/filler)" -ge $((24 << 20))
             cat m/filler > /dev/null
             grep -q 'has a quota' log
+            late='import os; f = os.open("m/late", os.O_WRONLY | os.O_CREAT); [os.write(f, b"x" * 200_000) for _ in range(5)]; os.system("true"); os.fsync(f)'
+            fails 'No space left' /usr/bin/python3 -c "$late"
+            fails 'No space left' touch m/empty{1..3000}
             head -c 8M /dev/urandom > expected
             store='import mmap, sys; f = open(sys.argv[1], "r+b"); m = mmap.mmap(f.fileno(), 0); m[:] = open("expected", "rb").read(); m.flush()'
             /usr/bin/python3 -c "$store" m/mapped &
             await 'grep -q "wait for capacity" log'
             rm m/filler
             wait $!
+            touch m/empty{1..3000}
             rum umount m
             RUM_FAULT_TIMEOUT=2 rum mount full m 2> log
             cmp expected m/mapped
@@ -160,6 +165,34 @@ public sealed class MountTests(UserCluster cluster) : IClassFixture<UserCluster>
             """
         );
         Assert.Equal("mine\nfuseblk", await rig.RunAsync("unshare --mount bash -eu inside.sh"));
+    }
+
+    [Fact]
+    [Trait("kind", "long")]
+    public async Task A_directory_of_the_last_release_is_migrated_whole()
+    {
+        string release = await ReleaseBuilds.GetAsync(ReleaseBuilds.Newest);
+        await using MountRig rig = await MountRig.StartAsync(cluster, "migration");
+        await rig.RunAsync(
+            $$"""
+            mkdir expected
+            : > expected/empty
+            echo small > expected/größe
+            head -c 70000001 /dev/urandom > expected/large
+            for file in expected/*; do dotnet '{{release}}/rum.dll' file cp "$file" rum:old; done
+            rum file cat old/large | cmp - expected/large
+            rum mount old m
+            diff -r expected m
+            for tree in expected m; do
+                mkdir $tree/folder
+                mv $tree/large $tree/folder
+                seq 100000 | tee -a $tree/größe $tree/folder/large > $tree/new
+            done
+            rum umount m
+            rum mount old m
+            diff -r expected m
+            """
+        );
     }
 
     [Fact]

@@ -62,6 +62,30 @@ public sealed class PublishTests(UserCluster cluster) : IClassFixture<UserCluste
     }
 
     [Fact]
+    public async Task A_version_that_a_program_has_published_is_one_file()
+    {
+        await using MountRig rig = await MountRig.StartAsync(cluster, "program");
+        await rig.RunAsync(
+            $$"""
+            cat > publish.c << 'END'
+            #include <rum.h>
+            #include <stdio.h>
+            int main(void)
+            {
+                char *draft = rum_init(NULL) == 0 ? rum_draft("prices", 1 << 20, 0) : NULL;
+                for (int i = 0; draft != NULL && i < 1 << 20; i++) putchar(draft[i] = i % 251);
+                return draft == NULL || rum_publish(draft, NULL) != 0 || rum_end() != 0;
+            }
+            END
+            cc publish.c -o publish $(pkg-config --cflags --libs rum)
+            LD_LIBRARY_PATH='{{UserCluster.Built}}/lib' ./publish > expected
+            rum mount --follow prices m
+            cmp expected m/current
+            """
+        );
+    }
+
+    [Fact]
     public async Task Another_tenant_follows_a_name_while_it_has_a_grant()
     {
         await using MountRig rig = await MountRig.StartAsync(cluster, "lab");

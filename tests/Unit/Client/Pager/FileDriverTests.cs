@@ -26,6 +26,7 @@ public sealed unsafe class FileDriverTests
             1 << 30,
             new NoNews()
         );
+        directory.BecomeVolume(1 << 30);
         byte* buffer = (byte*)NativeMemory.AllocZeroed(Layout.PageSize);
         int soon = 0;
         for (int i = 0; i < Operations; i++)
@@ -67,6 +68,7 @@ public sealed unsafe class FileDriverTests
             1 << 30,
             new NoNews()
         );
+        directory.BecomeVolume(1 << 30);
         byte* buffer = (byte*)NativeMemory.AllocZeroed(Layout.PageSize);
         s_told = 0;
         s_goesOn.Reset();
@@ -116,6 +118,7 @@ public sealed unsafe class FileDriverTests
         var driver = new FileDriver(silo, 0, static () => { }, static work => work(), new NoNews());
         var segment = new SegmentHandle(new SegmentId(1), 1, new ShardId(0), SegmentFlags.None);
         var directory = new RemoteDirectory("rum://lab/a", segment, 1 << 30, new NoNews());
+        directory.BecomeVolume(1 << 30);
         byte* buffer = (byte*)NativeMemory.AllocZeroed(Layout.PageSize);
         var ended = (nint)(delegate* unmanaged<nint, long, int, void>)&NoteError;
         driver.Start(FileAction.Read, directory.Pages, 0, Layout.PageSize, buffer, ended, 0, later: true, out _);

@@ -2,6 +2,7 @@
 
 usage: measure.py DIRECTORY REPEATS [speed] [scale] [memory]
 """
+import fcntl
 import io
 import json
 import mmap
@@ -21,6 +22,7 @@ from statistics import median
 MIB, PAGE, FILE_MIB, READS = 1 << 20, 4096, 512, 5000
 # A slower file system is stopped after this time, and its rate until then counts.
 SECONDS_MAX = 10
+SERVER_IOCTL = 0x724D
 ENDPOINT = "http://127.0.0.1:9000"
 REMOTE = f":s3,provider=Other,env_auth=true,endpoint='{ENDPOINT}':"
 
@@ -143,9 +145,18 @@ def scale(place: Path, repeats: int) -> None:
         print(f"| {figure} | {few:.{digits}f} | {many:.{digits}f} | {many / few:.2f} |")
 
 
-def used_bytes() -> int:
-    lines = dict(line.split(":") for line in Path("/proc/meminfo").read_text().splitlines())
-    return sum(int(lines[kind].split()[0]) << 10 for kind in ("Cached", "AnonPages", "PageTables", "Slab"))
+def used_bytes(process: int) -> int:
+    """Its share of all that it maps, and its page tables."""
+    lines = Path(f"/proc/{process}/smaps_rollup").read_text() + Path(f"/proc/{process}/status").read_text()
+    return sum(int(line.split()[1]) << 10 for line in lines.splitlines() if line.startswith(("Pss:", "VmPTE:")))
+
+
+def server_of(path: Path) -> int:
+    root = os.open(path, os.O_RDONLY)
+    try:
+        return fcntl.ioctl(root, SERVER_IOCTL)
+    finally:
+        os.close(root)
 
 
 def start_reader(path: Path, done: int) -> int:
@@ -163,12 +174,12 @@ def memory(place: Path, repeats: int) -> None:
     write(place / "large")
     run("rum", "publish", "large", place / "large")
     for _ in range(repeats):
-        before, (wait, done) = used_bytes(), os.pipe()
+        wait, done = os.pipe()
         run("rum", "mount", "--follow", "large", path)
         readers = [start_reader(path / "current", done) for _ in range(8)]
         for _ in readers:
             os.read(wait, 1)
-        shares.append((used_bytes() - before) / (FILE_MIB * MIB))
+        shares.append(sum(map(used_bytes, [*readers, server_of(path)])) / (FILE_MIB * MIB))
         for reader in readers:
             os.kill(reader, signal.SIGKILL)
             os.waitpid(reader, 0)

@@ -14,7 +14,7 @@ if [ "${1:-}" != --inside ]; then
 fi
 
 place=$(mktemp -d -p /var/tmp) servers=()
-trap '{ kill -9 "${servers[@]}" || true; wait; } 2> /dev/null; umount -l "$place"/*/; rm -rf --one-file-system "$place"' EXIT
+trap '{ kill -9 "${servers[@]}" || true; wait; } 2> /dev/null; umount -lq "$place/m" || true; rm -rf --one-file-system "$place"' EXIT
 
 # await FILE TEXT
 await() {
@@ -31,7 +31,7 @@ ip address add 10.77.0.2/24 dev near
 for link in lo near; do ip link set $link up; done
 nsenter -t $far -n sh -ec 'ip address add 10.77.0.1/24 dev far; ip link set lo up; ip link set far up'
 
-unset "${!RUM_@}"
+unset "${!RUM_@}" "${!AWS_@}"
 export PATH=$PWD/out/bin:$PATH RUM_MACHINES=$place/machines.csv RUM_KEY_FILE=$place/cluster.key RUM_TRANSPORT=udp
 printf '10.77.0.1:%s\n' 7400 7410 > "$RUM_MACHINES"
 echo 10.77.0.1:7500 > "$place/release.csv"

@@ -36,6 +36,19 @@ internal sealed unsafe class FileTree : IDisposable
         return new(handle);
     }
 
+    public static bool Exists(string directory)
+    {
+        try
+        {
+            Open(directory, RumAccess.Read).Dispose();
+            return true;
+        }
+        catch (Exception none) when (none is SegmentNotFoundException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Creates a directory that is in no snapshot, and is freed with the session.</summary>
     public static FileTree CreateAnonymous()
     {

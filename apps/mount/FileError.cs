@@ -17,9 +17,13 @@ internal sealed class FileError(int errno) : Exception
         if (failure is RumException { Error: RumError.BadPointer or RumError.NotInitialized })
             return Errno.ESTALE;
         MountLog.Warn(
-            failure is RumException or ArgumentException
-                ? failure.Message
-                : $"internal error, please report it: {failure}"
+            failure switch
+            {
+                RumException { Error: RumError.SessionExpired or RumError.Fenced } =>
+                    "the mount's session has ended; run 'rum umount' and 'rum mount' again, or restart its job",
+                RumException or ArgumentException => failure.Message,
+                _ => $"internal error, please report it: {failure}",
+            }
         );
         return (failure as RumException)?.Error switch
         {

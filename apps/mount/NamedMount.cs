@@ -32,10 +32,13 @@ internal static class NamedMount
             var versions = new FollowedName();
             using var follower = new NameFollower(request.Name, versions, Connect);
             follower.Start();
+            Directory.CreateDirectory(point.Path);
             Run(versions, kernel => versions.Retire(kernel, point.IsWorkedIn));
             return;
         }
         using FileSession session = Connect();
+        RefuseMistake(request.Name);
+        Directory.CreateDirectory(point.Path);
         using FileTree directory = OpenDirectory(request);
         var tree = new WritableTree(directory, Buffers, MountServer.FaultTimeout);
         Run(tree, _ => tree.Store());
@@ -45,7 +48,6 @@ internal static class NamedMount
         void Run(IFileSystem files, Action<FuseSession> eachSecond)
         {
             using var stop = new StopSignals();
-            Directory.CreateDirectory(point.Path);
             FuseSession kernel = FuseSession.Mount(
                 files,
                 $"rum:{UserText.Printable(request.Name)}",
@@ -68,6 +70,31 @@ internal static class NamedMount
                     );
                 eachSecond(kernel);
             }
+        }
+    }
+
+    // Either would otherwise create an empty directory.
+    private static void RefuseMistake(string name)
+    {
+        string? mistake =
+            name.Split('/') is ["" or "." or "..", _, ..]
+                ? "looks like a local path; give the name first, then the path"
+            : IsPublished(name) ? "is published; add --follow, or choose another name for a new directory"
+            : null;
+        if (mistake is not null && !FileTree.Exists(name))
+            throw new ArgumentException($"'{UserText.Printable(name)}' {mistake}");
+    }
+
+    private static bool IsPublished(string name)
+    {
+        try
+        {
+            using FileTree? version = FileTree.OpenVersion(name);
+            return version is not null;
+        }
+        catch (RumException unusable) when (unusable is not RumUnavailableException)
+        {
+            return false;
         }
     }
 

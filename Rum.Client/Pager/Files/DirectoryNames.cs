@@ -144,7 +144,8 @@ internal sealed class DirectoryNames(IFileCalls calls, DirectoryChanges changes,
             ? entry
             : throw new CallException(
                 RumError.InvalidArgument,
-                $"'{entry.Path}' in {entry.Directory.Title} is not a regular file; mount the directory to use it."
+                $"'{entry.Path}' in {entry.Directory.Title} is not a regular file; mount the directory, or use "
+                    + "'rum file cp -r'."
             );
 
     private static FileRecord Existing(FileRecord folder, string name) =>

@@ -21,7 +21,9 @@ internal sealed class NameFollower(string name, FollowedName versions, Func<File
         _session = connect();
         if (!Open())
             MountLog.Warn(
-                $"{_title} has no version yet, or is not granted to this tenant; 'current' appears with the first"
+                FileTree.Exists(name)
+                    ? $"{_title} is a directory, which is mounted without --follow; it has no published version yet"
+                    : $"{_title} has no version yet, or is not granted to this tenant; 'current' appears with the first"
             );
         (_thread = new Thread(Follow) { IsBackground = true, Name = "rum-follower" }).Start();
     }

@@ -142,16 +142,26 @@ internal static class SegmentCommands
 
     internal static async Task<SegmentDetails> FindAsync(CommandCouncil council, string which)
     {
+        List<SegmentDetails> all = [];
         foreach (ShowSegment show in Meanings(which))
         {
             if (await council.FindAsync<SegmentAnswer>(show with { WithTags = true }) is { } found)
-                return found.Details!;
+                all.Add(found.Details!);
         }
-        throw new CommandFailedException(
-            ExitCode.Failed,
-            $"there is no segment or directory '{UserText.Printable(which)}'"
-                + (Grant.IsAddress(which) ? Grant.WhyMissing(which) : "; rum segment list shows all segments")
-        );
+        return all switch
+        {
+            [var only] => only,
+            [.., var segment, var directory] => throw new CommandFailedException(
+                ExitCode.Usage,
+                $"'{UserText.Printable(which)}' names both a segment and a directory of files; give "
+                    + $"{segment.Info.Id.Value} for the segment, or {directory.Info.Id.Value} for the directory"
+            ),
+            [] => throw new CommandFailedException(
+                ExitCode.Failed,
+                $"there is no segment or directory '{UserText.Printable(which)}'"
+                    + (Grant.IsAddress(which) ? Grant.WhyMissing(which) : "; rum segment list shows all segments")
+            ),
+        };
     }
 
     /// <summary>A segment whose name is unknown is shown by its key.</summary>

@@ -56,7 +56,7 @@ internal sealed record RemotePath(string Directory, string File)
             folder =
                 creates ? TreeUpload.Enter(parent, name)
                 : parent.Lookup(name) is { Kind: Core.FileModes.Folder } found ? new(found.Handle)
-                : throw new IOException($"{this} is not a directory");
+                : throw new IOException($"{this} does not exist, or is not a directory");
         }
         return folder;
     }
@@ -69,21 +69,8 @@ internal sealed record RemotePath(string Directory, string File)
     {
         int start = Grant.IsAddress(path) ? path.IndexOf('/', $"{Prefix}//".Length) + 1 : 0,
             first = path.IndexOf('/', Math.Min(start + 1, path.Length)) is >= 0 and int slash ? slash : path.Length;
-        while (end > first && !Exists(path[..end]))
+        while (end > first && !FileTree.Exists(path[..end]))
             end = path.LastIndexOf('/', end - 1);
         return end < 0 ? new(path, "") : new(path[..end], path[Math.Min(end + 1, path.Length)..]);
-    }
-
-    private static bool Exists(string directory)
-    {
-        try
-        {
-            FileTree.Open(directory, RumAccess.Read).Dispose();
-            return true;
-        }
-        catch (Exception none) when (none is SegmentNotFoundException or ArgumentException)
-        {
-            return false;
-        }
     }
 }

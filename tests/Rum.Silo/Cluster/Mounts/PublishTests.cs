@@ -86,6 +86,31 @@ public sealed class PublishTests(UserCluster cluster) : IClassFixture<UserCluste
     }
 
     [Fact]
+    public async Task A_directory_and_a_version_are_not_taken_for_each_other()
+    {
+        await using MountRig rig = await MountRig.StartAsync(cluster, "mistakes");
+        await rig.RunAsync(
+            """
+            echo data > file
+            rum publish model file
+            fails 'add --follow' rum mount model m
+            fails 'give the name first' rum mount "$PWD/m" scratch
+            fails file/m rum mount scratch file/m
+            test "$(rum segment list --json | grep -c '"id"')" = 1
+
+            rum file cp file rum:model
+            fails 'names both a segment and a directory' rum segment delete model
+            rum mount model m
+            cmp file m/file
+            rum umount m
+            rum segment delete "$(grep -oP '\d+(?= for the directory)' why)"
+            rum mount --follow model m
+            cmp file m/current
+            """
+        );
+    }
+
+    [Fact]
     public async Task Another_tenant_follows_a_name_while_it_has_a_grant()
     {
         await using MountRig rig = await MountRig.StartAsync(cluster, "lab");

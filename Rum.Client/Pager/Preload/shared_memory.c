@@ -144,7 +144,7 @@ static int write_file(const char *path, const char *text)
 
 static int map_to_itself(const char *path, uint64_t id)
 {
-    char line[2 * NUMBER_BYTES + sizeof " 1"];
+    char line[NUMBER_BYTES + NUMBER_BYTES + sizeof " 1"];
     stpcpy(text_put_number(stpcpy(text_put_number(line, id), " "), id), " 1");
     return write_file(path, line);
 }

@@ -10,7 +10,7 @@ public sealed class CommandLineTests
         (int exit, string output, _) = await RumProcess.RunAsync();
         Assert.Equal(0, exit);
         string[] commands = [.. output.Split('\n').Where(l => l.StartsWith("  rum ")).Select(l => l.Trim())];
-        Assert.Equal(6, commands.Length);
+        Assert.Equal(7, commands.Length);
         Assert.StartsWith("rum silo run --dev", commands[0]);
     }
 

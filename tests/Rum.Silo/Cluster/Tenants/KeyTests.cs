@@ -160,7 +160,7 @@ public sealed partial class KeyTests
             Assert.Contains("tenant web has a quota of 160 MiB, uses ", filler.Output, StringComparison.Ordinal);
             // The library reports long waits in lines of its own.
             string written = Assert.Single(filler.Lines, static line => line.Contains(" written: "));
-            Assert.InRange(int.Parse(written.Split(' ')[0], CultureInfo.InvariantCulture), 32, 96);
+            Assert.InRange(int.Parse(written.Split(' ')[0], CultureInfo.InvariantCulture), 150, 160);
         }
         Assert.Matches("web has 1[0-9]{2} MiB of 160 MiB", (await RumAsync(cluster, root, "status")).Said);
     }

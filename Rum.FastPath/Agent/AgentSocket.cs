@@ -1,3 +1,4 @@
+using Rum.Core;
 using Rum.FastPath.Drivers.SharedMemory;
 using Rum.FastPath.Linux;
 
@@ -74,7 +75,7 @@ internal static unsafe class AgentSocket
         stat_t found;
         return
             Files.lstat(directory, &found) == 0
-            && (found.st_mode & Files.KindMask) == Files.KindDirectory
+            && (found.st_mode & FileModes.KindMask) == FileModes.Folder
             && (found.st_mode & OthersMayWrite) == 0
             ? found.st_uid
             : null;

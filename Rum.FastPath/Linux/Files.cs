@@ -46,15 +46,6 @@ internal struct stat_t
 /// <summary>Calls on paths, under the C names.</summary>
 internal static unsafe partial class Files
 {
-    /// <summary>The bits of <see cref="stat_t.st_mode"/> that say what kind of file it is (S_IFMT).</summary>
-    public const uint KindMask = 0xF000;
-
-    /// <summary>S_IFDIR.</summary>
-    public const uint KindDirectory = 0x4000;
-
-    /// <summary>S_IFSOCK.</summary>
-    public const uint KindSocket = 0xC000;
-
     /// <summary>Looks at the path itself, not through a symbolic link.</summary>
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int lstat(string path, stat_t* to);

@@ -1,3 +1,4 @@
+using Rum.Core;
 using Rum.FastPath.Linux;
 
 namespace Rum.FastPath.Drivers.SharedMemory;
@@ -106,7 +107,7 @@ internal sealed unsafe class SharedMemoryListener : IDisposable
         stat_t found;
         if (Files.lstat(directory, &found) != 0)
             return $"there is no directory {directory}";
-        if ((found.st_mode & Files.KindMask) != Files.KindDirectory)
+        if ((found.st_mode & FileModes.KindMask) != FileModes.Folder)
             return $"{directory} is not a directory; the silo's socket needs one of its own.";
         if (found.st_uid != Descriptors.geteuid())
             return $"{directory} belongs to user {found.st_uid}, not to this silo's user {Descriptors.geteuid()}; "
@@ -143,7 +144,7 @@ internal sealed unsafe class SharedMemoryListener : IDisposable
         stat_t found;
         if (Files.lstat(path, &found) != 0)
             return;
-        if ((found.st_mode & Files.KindMask) != Files.KindSocket)
+        if ((found.st_mode & FileModes.KindMask) != FileModes.Socket)
             throw new IOException($"{path} exists and is not a socket; it is left alone.");
         ErrnoException.Check(Files.unlink(path), nameof(Files.unlink), path);
     }
